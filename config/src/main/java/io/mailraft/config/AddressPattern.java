@@ -2,13 +2,12 @@ package io.mailraft.config;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
  * Pattern of addresses: {@code root@web01.internal}, {@code *@*.internal}, or {@code root} for an
  * address without a domain. Each {@code *} stands for one or more characters of the local part or
- * of the domain. Upper and lower case are equal.
+ * of the domain. Upper and lower case of ASCII letters are equal.
  *
  * @param localPart in lower case
  * @param domain in lower case, with A-labels; empty for addresses without a domain
@@ -39,7 +38,7 @@ public record AddressPattern(String localPart, Optional<String> domain) {
               + WILDCARDS_MAX
               + " wildcards with text between them");
     }
-    return new AddressPattern(local.toLowerCase(Locale.ROOT), domain);
+    return new AddressPattern(AsciiCase.lower(local), domain);
   }
 
   /** Returns the canonical form of a domain with wildcards. */
@@ -55,9 +54,9 @@ public record AddressPattern(String localPart, Optional<String> domain) {
     if (!valid) {
       throw invalid(text);
     }
-    return begin.toLowerCase(Locale.ROOT)
+    return AsciiCase.lower(begin)
         + (end.contains(WILDCARD)
-            ? end.toLowerCase(Locale.ROOT)
+            ? AsciiCase.lower(end)
             : DomainName.of(end).orElseThrow(() -> invalid(text)));
   }
 
@@ -94,10 +93,7 @@ public record AddressPattern(String localPart, Optional<String> domain) {
    * that the time is linear.
    */
   private static boolean match(String pattern, String text, List<String> texts) {
-    String lower = text.toLowerCase(Locale.ROOT);
-    if (lower.length() != text.length()) {
-      return false; // Some letters of other scripts have more characters in lower case.
-    }
+    String lower = AsciiCase.lower(text);
     int star = pattern.indexOf('*');
     if (star < 0) {
       return pattern.equals(lower);

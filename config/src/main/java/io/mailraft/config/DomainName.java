@@ -1,6 +1,5 @@
 package io.mailraft.config;
 
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -69,7 +68,7 @@ public final class DomainName {
     String last = "";
     for (String label : DOTS.matcher(text).replaceAll(".").split("\\.", -1)) {
       Optional<String> ascii =
-          isAscii(label) ? Optional.of(label.toLowerCase(Locale.ROOT)) : Idna.toALabel(label);
+          isAscii(label) ? Optional.of(AsciiCase.lower(label)) : Idna.toALabel(label);
       if (ascii.isEmpty() || !isLabel(ascii.get())) {
         return Optional.empty();
       }

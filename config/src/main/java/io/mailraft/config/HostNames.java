@@ -52,7 +52,7 @@ final class HostNames {
 
   /** Returns whether the host is a loopback literal or {@code localhost}. Does no DNS lookup. */
   static boolean isLoopback(String host) {
-    return host.equalsIgnoreCase("localhost")
+    return AsciiCase.equal(host, "localhost")
         || literal(host).map(InetAddress::isLoopbackAddress).orElse(false);
   }
 }

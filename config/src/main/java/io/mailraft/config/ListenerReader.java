@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -208,7 +207,7 @@ final class ListenerReader {
     names.add(LocalHostName.get());
     smtp.forEach(listener -> names.add(listener.hostname()));
     names.addAll(section.list("names", List.of(), NAMES_MAX, ListenerReader::hostname));
-    return names.stream().map(name -> name.toLowerCase(Locale.ROOT)).collect(Collectors.toSet());
+    return names.stream().map(AsciiCase::lower).collect(Collectors.toSet());
   }
 
   static AdminConfig admin(YamlSection section) {

@@ -2,7 +2,6 @@ package io.mailraft.config;
 
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -34,7 +33,7 @@ public final class Quotas {
    * Returns the canonical form of an account name. Names that differ only in case share a quota.
    */
   public static String account(String name) {
-    return name.strip().toLowerCase(Locale.ROOT);
+    return AsciiCase.lower(name.strip());
   }
 
   /** Returns the entries of accounts by key, in the order of the document. */

@@ -1,7 +1,6 @@
 package io.mailraft.config;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -49,7 +48,7 @@ public record ReportSettings(
     }
     if (postmaster.isPresent()
         && domain.isPresent()
-        && postmaster.get().toLowerCase(Locale.ROOT).endsWith("@" + domain.get())) {
+        && AsciiCase.lower(postmaster.get()).endsWith("@" + domain.get())) {
       section.refuse(
           "postmaster",
           "is in the domain of the reports, so that mail would loop; use another one");

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -73,7 +72,7 @@ final class RoutingReader {
   private Map<String, List<String>> headers(String zone, YamlSection section) {
     Map<String, List<String>> headers = new LinkedHashMap<>();
     for (String written : section.keys()) {
-      String name = written.toLowerCase(Locale.ROOT);
+      String name = AsciiCase.lower(written);
       checkName(section, written, name);
       List<String> values =
           section.oneOrMore(
@@ -82,7 +81,7 @@ final class RoutingReader {
               (text, line) -> {
                 String value = value(text);
                 assign(
-                    new Key(HEADERS, List.of(name, value.toLowerCase(Locale.ROOT))),
+                    new Key(HEADERS, List.of(name, AsciiCase.lower(value))),
                     zone,
                     section.reference(line),
                     name + ": " + value);
@@ -147,7 +146,7 @@ final class RoutingReader {
 
   private static List<String> distinctIgnoringCase(List<String> values) {
     Map<String, String> firsts = new LinkedHashMap<>();
-    values.forEach(value -> firsts.putIfAbsent(value.toLowerCase(Locale.ROOT), value));
+    values.forEach(value -> firsts.putIfAbsent(AsciiCase.lower(value), value));
     return List.copyOf(firsts.values());
   }
 }

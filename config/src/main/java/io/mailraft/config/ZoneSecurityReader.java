@@ -1,7 +1,6 @@
 package io.mailraft.config;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -65,12 +64,12 @@ final class ZoneSecurityReader {
     if (!HostNames.isName(text)) {
       throw new IllegalArgumentException(ConfigProblems.quoted(text) + " is not a host name");
     }
-    return text.toLowerCase(Locale.ROOT);
+    return AsciiCase.lower(text);
   }
 
   /** Parses a fingerprint in the format of openssl, with or without colons. */
   private static String fingerprint(String text) {
-    String hex = text.replace(":", "").toLowerCase(Locale.ROOT);
+    String hex = AsciiCase.lower(text.replace(":", ""));
     if (!FINGERPRINT.matcher(hex).matches()) {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text) + " is not a SHA-256 fingerprint of 64 hex digits");

@@ -1,8 +1,8 @@
 package io.mailraft.router;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.DomainName;
 import java.net.InetAddress;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -45,7 +45,7 @@ public final class EmailAddresses {
     if (!text.endsWith("]") || text.length() > LITERAL_CHARS_MAX) {
       return Optional.empty();
     }
-    String inner = text.substring(1, text.length() - 1).toLowerCase(Locale.ROOT);
+    String inner = AsciiCase.lower(text.substring(1, text.length() - 1));
     boolean tagged = inner.startsWith(IPV6_TAG);
     String address = tagged ? inner.substring(IPV6_TAG.length()) : inner;
     if (!(tagged ? IPV6 : IPV4).matcher(address).matches()) {

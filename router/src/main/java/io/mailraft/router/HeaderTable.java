@@ -1,10 +1,10 @@
 package io.mailraft.router;
 
+import io.mailraft.config.AsciiCase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -50,6 +50,6 @@ final class HeaderTable {
   }
 
   private static String lowerCase(String value) {
-    return value.strip().toLowerCase(Locale.ROOT);
+    return AsciiCase.lower(value.strip());
   }
 }

@@ -1,10 +1,10 @@
 package io.mailraft.router;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ZoneConfig;
 import io.mailraft.router.SkippedZone.Reason;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -92,7 +92,7 @@ public final class Router {
     if (value.isEmpty()) {
       return Optional.empty();
     }
-    String name = value.get().strip().toLowerCase(Locale.ROOT);
+    String name = AsciiCase.lower(value.get().strip());
     if (!submission.trusted()) {
       skipped.add(
           new SkippedZone(printable(value.get()), RoutingRule.SENDING_ZONE, Reason.NOT_TRUSTED));

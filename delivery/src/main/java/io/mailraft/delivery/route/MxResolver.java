@@ -1,5 +1,6 @@
 package io.mailraft.delivery.route;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ZoneConfig;
 import io.mailraft.config.ZoneSecurity;
 import io.mailraft.delivery.SmtpReply;
@@ -12,7 +13,6 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -202,8 +202,8 @@ public final class MxResolver {
           }
           continue;
         }
-        String name = mx.getTarget().toString(true).toLowerCase(Locale.ROOT);
-        if (name.equalsIgnoreCase(helo)) {
+        String name = AsciiCase.lower(mx.getTarget().toString(true));
+        if (AsciiCase.equal(name, helo)) {
           ownPreference = Math.min(ownPreference, mx.getPriority());
         }
         hosts.add(new Route.Host(mx.getPriority(), name, Optional.empty()));
@@ -236,7 +236,7 @@ public final class MxResolver {
 
   /** Returns the name of a domain, and that at the end of its aliases. */
   private static Set<String> names(String domain, Record mx) {
-    return Stream.of(domain, mx.getName().toString(true).toLowerCase(Locale.ROOT))
+    return Stream.of(domain, AsciiCase.lower(mx.getName().toString(true)))
         .collect(Collectors.toSet());
   }
 
@@ -267,7 +267,7 @@ public final class MxResolver {
 
   private static Route ofLiteral(String domain, int port) {
     String inner = domain.substring(1, Math.max(1, domain.length() - 1));
-    if (inner.regionMatches(true, 0, IPV6_TAG, 0, IPV6_TAG.length())) {
+    if (AsciiCase.startsWith(inner, IPV6_TAG)) {
       inner = inner.substring(IPV6_TAG.length());
     }
     Optional<InetAddress> address = literal(inner);

@@ -1,10 +1,10 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ZonePool;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.route.SourcePool;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -27,7 +27,7 @@ final class SourceAffinity {
   }
 
   private static String sender(Claim claim) {
-    return claim.message().sender().toLowerCase(Locale.ROOT);
+    return AsciiCase.lower(claim.message().sender());
   }
 
   /** Returns the source that a claim must use if another node owns it and can get the claim. */

@@ -1,10 +1,10 @@
 package io.mailraft.delivery.tls;
 
+import io.mailraft.config.AsciiCase;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
@@ -28,7 +28,7 @@ final class CertificateNames {
             ? List.of()
             : alternatives.stream()
                 .filter(name -> Objects.equals(name.get(0), DNS_NAME))
-                .map(name -> name.get(1).toString().toLowerCase(Locale.ROOT))
+                .map(name -> AsciiCase.lower(name.get(1).toString()))
                 .toList();
     return names.isEmpty() ? commonName(certificate) : names;
   }
@@ -37,9 +37,9 @@ final class CertificateNames {
     try {
       return new LdapName(certificate.getSubjectX500Principal().getName())
           .getRdns().stream()
-              .filter(part -> part.getType().equalsIgnoreCase("CN"))
+              .filter(part -> AsciiCase.equal(part.getType(), "CN"))
               .map(Rdn::getValue)
-              .map(value -> value.toString().toLowerCase(Locale.ROOT))
+              .map(value -> AsciiCase.lower(value.toString()))
               .toList();
     } catch (InvalidNameException e) {
       return List.of();

@@ -2,13 +2,13 @@ package io.mailraft.delivery.tls;
 
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -90,7 +90,7 @@ public final class StsPolicies implements AutoCloseable {
    */
   public CompletableFuture<Optional<StsPolicy>> of(String domain) {
     return policies
-        .get(domain.toLowerCase(Locale.ROOT))
+        .get(AsciiCase.lower(domain))
         .exceptionally(
             e -> {
               if (closed) {

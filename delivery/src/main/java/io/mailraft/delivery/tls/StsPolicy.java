@@ -1,10 +1,10 @@
 package io.mailraft.delivery.tls;
 
+import io.mailraft.config.AsciiCase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -79,7 +79,7 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
   }
 
   private static String name(String text) {
-    String name = text.toLowerCase(Locale.ROOT);
+    String name = AsciiCase.lower(text);
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }
 

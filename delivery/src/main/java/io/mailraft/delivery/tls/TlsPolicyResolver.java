@@ -1,11 +1,11 @@
 package io.mailraft.delivery.tls;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.TlsLevel;
 import io.mailraft.config.ZoneSecurity;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.TLSARecord;
@@ -96,7 +96,7 @@ public final class TlsPolicyResolver {
    */
   private CompletableFuture<Tlsa> tlsa(
       String host, int port, String canonical, boolean authenticated) {
-    boolean alias = !canonical.equalsIgnoreCase(host);
+    boolean alias = !AsciiCase.equal(canonical, host);
     if (authenticated) {
       return tlsa(canonical, port)
           .thenCompose(
@@ -199,7 +199,7 @@ public final class TlsPolicyResolver {
 
   /** Returns the policy for a level without DANE and MTA-STS. */
   static TlsPolicy configured(TlsLevel level, String host) {
-    String reason = "tls: " + level.name().toLowerCase(Locale.ROOT);
+    String reason = "tls: " + AsciiCase.lower(level.name());
     return switch (level) {
       case NONE -> new TlsPolicy(TlsPolicy.Use.NEVER, CertificateCheck.NONE, OFF);
       case OPPORTUNISTIC -> new TlsPolicy(TlsPolicy.Use.IF_OFFERED, CertificateCheck.NONE, reason);

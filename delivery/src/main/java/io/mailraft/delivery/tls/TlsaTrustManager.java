@@ -1,5 +1,6 @@
 package io.mailraft.delivery.tls;
 
+import io.mailraft.config.AsciiCase;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -8,7 +9,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -64,8 +64,7 @@ final class TlsaTrustManager extends X509ExtendedTrustManager {
                 name ->
                     found.stream()
                         .anyMatch(
-                            pattern ->
-                                CertificateNames.matches(pattern, name.toLowerCase(Locale.ROOT))));
+                            pattern -> CertificateNames.matches(pattern, AsciiCase.lower(name))));
     if (!valid) {
       domainCertificates.add(check.host());
       throw new CertificateException(

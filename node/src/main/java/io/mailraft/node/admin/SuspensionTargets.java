@@ -13,7 +13,6 @@ import io.mailraft.queue.control.SuspensionTarget.Kind;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -66,7 +65,7 @@ final class SuspensionTargets {
 
   private static String domain(Kind kind, String name) {
     String text = name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
-    return DomainName.of(text.toLowerCase(Locale.ROOT))
+    return DomainName.of(text)
         .orElseThrow(
             () ->
                 invalid(

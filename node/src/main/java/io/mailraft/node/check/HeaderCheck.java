@@ -1,9 +1,9 @@
 package io.mailraft.node.check;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.node.mime.HeaderList;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Check of the header fields that large receivers require of bulk senders. */
@@ -68,15 +68,14 @@ final class HeaderCheck {
   }
 
   private static long count(HeaderList header, String name) {
-    String key = name.toLowerCase(Locale.ROOT);
+    String key = AsciiCase.lower(name);
     return header.lines().stream().filter(line -> line.key().equals(key)).count();
   }
 
   private static Finding from(HeaderList header, String domain) {
     List<String> addresses = header.addresses("from");
     boolean aligned =
-        addresses.size() == 1
-            && addresses.getFirst().toLowerCase(Locale.ROOT).endsWith("@" + domain);
+        addresses.size() == 1 && AsciiCase.lower(addresses.getFirst()).endsWith("@" + domain);
     return aligned
         ? Finding.pass(TOPIC, "From has the domain " + domain)
         : Finding.fail(
@@ -92,7 +91,7 @@ final class HeaderCheck {
     boolean post =
         header
             .value("list-unsubscribe-post")
-            .filter(text -> text.replace(" ", "").equalsIgnoreCase(ONE_CLICK))
+            .filter(text -> AsciiCase.equal(text.replace(" ", ""), ONE_CLICK))
             .isPresent();
     return url && post
         ? Finding.pass(UNSUBSCRIBE, "one-click unsubscribe is offered (RFC 8058)")

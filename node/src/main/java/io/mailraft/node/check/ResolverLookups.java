@@ -1,11 +1,11 @@
 package io.mailraft.node.check;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -120,7 +120,7 @@ final class ResolverLookups implements DnsLookups {
 
   /** Returns a host name; empty for the root, which is the target of a null MX (RFC 7505). */
   private static String text(Name name) {
-    return name.equals(Name.root) ? "" : name.toString(true).toLowerCase(Locale.ROOT);
+    return name.equals(Name.root) ? "" : AsciiCase.lower(name.toString(true));
   }
 
   /** Returns the strings of a record without separators (RFC 7208 3.3). */

@@ -1,5 +1,6 @@
 package io.mailraft.node.check;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.node.check.DnsLookups.RecordType;
 import io.mailraft.node.check.SpfRecord.Directive;
@@ -7,7 +8,6 @@ import io.mailraft.node.check.SpfRecord.Mechanism;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -204,7 +204,7 @@ final class SpfEvaluation {
   private String clientName(String domain) throws SpfException {
     List<String> names = clientNames();
     return names.stream()
-        .filter(name -> name.equalsIgnoreCase(domain))
+        .filter(name -> AsciiCase.equal(name, domain))
         .findFirst()
         .or(() -> names.stream().filter(name -> isWithin(name, domain)).findFirst())
         .or(() -> names.stream().findFirst())
@@ -234,8 +234,8 @@ final class SpfEvaluation {
   }
 
   private static boolean isWithin(String name, String domain) {
-    String lowerCase = name.toLowerCase(Locale.ROOT);
-    String parent = domain.toLowerCase(Locale.ROOT);
+    String lowerCase = AsciiCase.lower(name);
+    String parent = AsciiCase.lower(domain);
     return lowerCase.equals(parent) || lowerCase.endsWith("." + parent);
   }
 }

@@ -1,7 +1,7 @@
 package io.mailraft.node.http;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.HostPort;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -19,7 +19,7 @@ final class HostFieldCheck {
     if (authority.isEmpty()) {
       return true;
     }
-    String text = authority.get().toLowerCase(Locale.ROOT);
+    String text = AsciiCase.lower(authority.get());
     String host;
     try {
       boolean hasPort = text.lastIndexOf(':') > text.lastIndexOf(']');

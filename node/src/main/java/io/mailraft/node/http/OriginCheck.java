@@ -8,9 +8,9 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.node.json.JsonInputException;
 import java.util.HashSet;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -38,16 +38,14 @@ final class OriginCheck implements DecoratingHttpServiceFunction {
     RequestHeaders headers = request.headers();
     // HTTP/2 sends the host in :authority, and may send a Host field in addition.
     Set<String> hosts = new HashSet<>();
-    headers.getAll(HttpHeaderNames.HOST).forEach(host -> hosts.add(host.toLowerCase(Locale.ROOT)));
-    headers
-        .getAll(HttpHeaderNames.AUTHORITY)
-        .forEach(host -> hosts.add(host.toLowerCase(Locale.ROOT)));
+    headers.getAll(HttpHeaderNames.HOST).forEach(host -> hosts.add(AsciiCase.lower(host)));
+    headers.getAll(HttpHeaderNames.AUTHORITY).forEach(host -> hosts.add(AsciiCase.lower(host)));
     if (hosts.size() > 1) {
       return JsonErrorHandler.respond(
           context.path(), HttpStatus.BAD_REQUEST, "the request names more than one host");
     }
     Optional<String> origin = Optional.ofNullable(headers.get(HttpHeaderNames.ORIGIN));
-    if (origin.isPresent() && !isOwnOrigin(origin.get().toLowerCase(Locale.ROOT), hosts)) {
+    if (origin.isPresent() && !isOwnOrigin(AsciiCase.lower(origin.get()), hosts)) {
       return JsonErrorHandler.respond(
           context.path(),
           HttpStatus.FORBIDDEN,

@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import io.mailraft.config.AsciiCase;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -257,7 +258,7 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
   }
 
   static boolean isAddress(String literal) {
-    boolean v6 = literal.regionMatches(true, 0, "IPv6:", 0, 5);
+    boolean v6 = AsciiCase.startsWith(literal, "IPv6:");
     String address = v6 ? literal.substring(5) : literal;
     for (int i = 0; i < address.length(); i++) {
       char c = address.charAt(i);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ReportSettings;
 import io.mailraft.node.srs.SrsSenders;
 import io.mailraft.queue.ListedDelivery;
@@ -21,7 +22,6 @@ import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -95,7 +95,7 @@ public final class ReportProcessor {
     Optional<ReturnPath> path =
         returnPaths.find(
             ReportRecipients.isPostmaster(local)
-                ? new String(beginning, ISO_8859_1).toLowerCase(Locale.ROOT)
+                ? AsciiCase.lower(new String(beginning, ISO_8859_1))
                 : local);
     Optional<ParsedReport> report = ReportParser.parse(beginning);
     Optional<ParsedReport> complaint =
@@ -160,7 +160,7 @@ public final class ReportProcessor {
     String sender = subject.message().envelope().getSender();
     if (settings.forwardToSender() && !sender.isEmpty()) {
       boolean unwanted =
-          recognized && subject.delivery().delivery().getNotify().equalsIgnoreCase(NEVER);
+          recognized && AsciiCase.equal(subject.delivery().delivery().getNotify(), NEVER);
       return unwanted ? Optional.empty() : Optional.of(sender);
     }
     return recognized ? Optional.empty() : Optional.of(settings.postmaster());

@@ -1,10 +1,10 @@
 package io.mailraft.node.report;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ReportSettings;
 import io.mailraft.node.smtp.RecipientDomains;
 import io.mailraft.node.srs.SrsSenders;
 import io.mailraft.router.EmailAddresses;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -88,7 +88,7 @@ public final class ReportRecipients implements RecipientDomains {
   }
 
   static String localPart(String address) {
-    return address.substring(0, address.lastIndexOf('@')).toLowerCase(Locale.ROOT);
+    return AsciiCase.lower(address.substring(0, address.lastIndexOf('@')));
   }
 
   static boolean isPostmaster(String localPart) {

@@ -2,12 +2,12 @@ package io.mailraft.node.report;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.queue.MessageId;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,7 +38,7 @@ record ReturnPath(MessageId message, int seq, int lastDay) {
 
   /** Returns the return path of a local part; empty if the local part is forged. */
   static Optional<ReturnPath> verify(String localPart, byte[] key) {
-    Matcher parts = PATTERN.matcher(localPart.toLowerCase(Locale.ROOT));
+    Matcher parts = PATTERN.matcher(AsciiCase.lower(localPart));
     return parts.matches() ? verify(parts, key) : Optional.empty();
   }
 

@@ -2,6 +2,7 @@ package io.mailraft.node.rewriting;
 
 import io.mailraft.config.AddressRule;
 import io.mailraft.config.AddressRule.Place;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.RuleCondition;
 import io.mailraft.node.rewriting.AddressRules.Match;
 import io.mailraft.plugin.Decision;
@@ -10,7 +11,6 @@ import io.mailraft.plugin.HeaderSection.Field;
 import io.mailraft.plugin.Message;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -62,7 +62,7 @@ public final class AddressRewriting implements HeaderHook {
   }
 
   private Field replace(Field field, Set<RuleCondition> fulfilled) {
-    Place place = FIELDS.get(field.name().toLowerCase(Locale.ROOT));
+    Place place = FIELDS.get(AsciiCase.lower(field.name()));
     return place == null
         ? field
         : new Field(

@@ -2,6 +2,7 @@ package io.mailraft.node.rewriting;
 
 import io.mailraft.config.AddressRule;
 import io.mailraft.config.AddressRule.Place;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.RuleCondition;
 import io.mailraft.node.mime.SmtpPath;
 import io.mailraft.router.EmailAddresses;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -73,7 +73,7 @@ final class AddressRules {
     if (parts.isEmpty()) {
       return Optional.empty();
     }
-    String key = parts.get().local().toLowerCase(Locale.ROOT);
+    String key = AsciiCase.lower(parts.get().local());
     List<Numbered> found =
         exact.getOrDefault(
             parts.get().domain().map(domain -> key + "@" + domain).orElse(key), List.of());

@@ -1,9 +1,11 @@
 package io.mailraft.node.rewriting;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.CopyRule;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
 import io.mailraft.plugin.Message;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,7 +25,7 @@ public final class BlindCopies implements HeaderHook {
   public Decision headers(Message message) {
     ConditionCheck check = new ConditionCheck(message);
     // Mailboxes do not distinguish upper and lower case, although the queue does.
-    Set<String> served = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    Set<String> served = new TreeSet<>(Comparator.comparing(AsciiCase::lower));
     served.addAll(message.recipients());
     rules.stream()
         .filter(rule -> check.matches(rule.condition()))

@@ -1,5 +1,6 @@
 package io.mailraft.node.rewriting;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.DomainPattern;
 import io.mailraft.config.RuleCondition;
 import io.mailraft.node.mime.FromDomain;
@@ -7,7 +8,6 @@ import io.mailraft.plugin.Message;
 import io.mailraft.router.EmailAddresses;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -65,10 +65,10 @@ final class ConditionCheck {
         .or(() -> EmailAddresses.domainOf(message.sender()));
   }
 
-  /** Returns the recipients that are not in a list. Upper and lower case are equal. */
+  /** Returns the recipients that are not in a list. The case of ASCII letters is ignored. */
   static List<String> without(List<String> recipients, Set<String> lowerCase) {
     return recipients.stream()
-        .filter(recipient -> !lowerCase.contains(recipient.toLowerCase(Locale.ROOT)))
+        .filter(recipient -> !lowerCase.contains(AsciiCase.lower(recipient)))
         .toList();
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.node.rewriting;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.CopyRule;
 import io.mailraft.config.FooterRule;
 import io.mailraft.config.Rewriting;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -39,7 +39,7 @@ public final class Footer implements ContentHook {
         rewriting.copies().stream()
             .map(CopyRule::to)
             .flatMap(List::stream)
-            .map(address -> address.toLowerCase(Locale.ROOT))
+            .map(AsciiCase::lower)
             .collect(Collectors.toSet());
   }
 

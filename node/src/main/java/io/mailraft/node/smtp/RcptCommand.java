@@ -1,5 +1,6 @@
 package io.mailraft.node.smtp;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
@@ -54,7 +55,7 @@ final class RcptCommand extends SmtpCommand {
     }
     Optional<SmtpPath> withDomain =
         parsed
-            .filter(path -> !path.hasDomain() && path.address().equalsIgnoreCase(POSTMASTER))
+            .filter(path -> !path.hasDomain() && AsciiCase.equal(path.address(), POSTMASTER))
             .flatMap(_ -> SmtpPath.parse(session.listenerContext().config().postmaster(), 0))
             .or(() -> parsed.filter(SmtpPath::hasDomain));
     if (withDomain.isEmpty()) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.BodyForm;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.content.BodyScanner;
 import io.mailraft.node.hook.HookChain;
@@ -358,7 +359,7 @@ public final class IncomingMessage implements AutoCloseable {
   }
 
   private static boolean isDaemon(String sender) {
-    return sender.regionMatches(true, 0, DAEMON, 0, DAEMON.length());
+    return AsciiCase.startsWith(sender, DAEMON);
   }
 
   /**

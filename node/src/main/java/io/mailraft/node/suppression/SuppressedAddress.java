@@ -1,15 +1,15 @@
 package io.mailraft.node.suppression;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.router.EmailAddresses;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
  * Address of an entry in canonical form: an address such as {@code ada@example.com}, or a domain
  * that stands for all of its addresses, but not for those of its subdomains.
  *
- * <p>Local parts are compared without case. RFC 5321 2.4 permits hosts to distinguish the case, but
- * none of the large receivers does.
+ * <p>Local parts are compared without the case of ASCII letters. RFC 5321 2.4 permits hosts to
+ * distinguish the case, but none of the large receivers does.
  */
 final class SuppressedAddress {
   private static final int OCTETS_MAX = 320;
@@ -37,7 +37,7 @@ final class SuppressedAddress {
    * @param domain canonical domain of the address
    */
   static String of(String address, String domain) {
-    return address.substring(0, address.lastIndexOf('@')).toLowerCase(Locale.ROOT) + '@' + domain;
+    return AsciiCase.lower(address.substring(0, address.lastIndexOf('@'))) + '@' + domain;
   }
 
   /** Returns the domain of a canonical address, or the domain itself. */

@@ -9,6 +9,7 @@ import io.mailraft.api.admin.TraceRequest;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.TraceQuestion;
 import io.mailraft.api.link.TracedLine;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.SitePattern;
 import io.mailraft.config.ZoneConfig;
 import io.mailraft.delivery.DeliveryEngine;
@@ -22,7 +23,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -60,7 +60,7 @@ final class TraceReader {
   private record NodeConversation(String node, int number) {}
 
   void read(TraceRequest request, ServerCallStreamObserver<TraceLine> call) {
-    String site = SitePattern.withoutPort(request.getSite().strip()).toLowerCase(Locale.ROOT);
+    String site = AsciiCase.lower(SitePattern.withoutPort(request.getSite().strip()));
     if (site.isEmpty() || request.getConversations() > CONVERSATIONS_MAX) {
       call.onError(
           error(

@@ -1,5 +1,6 @@
 package io.mailraft.node.webhook;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.delivery.dns.DnsResolver;
@@ -129,7 +130,7 @@ public final class EndpointAddresses {
         throw new IOException("host " + host + " is not a valid address", e);
       }
     }
-    if (host.equalsIgnoreCase(LOCALHOST)) {
+    if (AsciiCase.equal(host, LOCALHOST)) {
       // RFC 6761 6.3: localhost is always loopback, so DNS is not queried.
       return List.of(InetAddress.ofLiteral("127.0.0.1"), InetAddress.ofLiteral("::1"));
     }

@@ -81,6 +81,14 @@ class SuppressionListTest {
   }
 
   @Test
+  void letters_beyond_ascii_are_not_folded_into_the_address_of_somebody_else() throws Exception {
+    add(entry("\u212Aate@fold.example"), entry("kim@fold.example"));
+    assertThat(find("", "kate@fold.example")).isEmpty();
+    assertThat(find("", "\u212Aim@fold.example")).isEmpty();
+    assertThat(find("", "\u212AATE@fold.example")).isPresent();
+  }
+
+  @Test
   void an_entry_of_an_account_concerns_only_its_mail() throws Exception {
     add(
         entry("ada@own.example").toBuilder().setAccount("shop").build(),

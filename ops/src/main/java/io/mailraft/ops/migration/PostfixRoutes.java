@@ -1,11 +1,11 @@
 package io.mailraft.ops.migration;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Service;
 import io.mailraft.ops.migration.PostfixTable.Entry;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -130,8 +130,7 @@ final class PostfixRoutes {
 
   /** Returns the name of a zone for a host or transport. */
   private static String name(String text) {
-    String name =
-        text.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
+    String name = AsciiCase.lower(text).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
     return name.isEmpty() ? DEFAULT : name.substring(0, Math.min(63, name.length()));
   }
 
@@ -160,7 +159,7 @@ final class PostfixRoutes {
     }
     if (PostfixSettings.isYes(postfix.get("smtp_sasl_auth_enable"))) {
       for (Entry entry : entries("smtp_sasl_password_maps")) {
-        if (entry.key().equals(value.toLowerCase(Locale.ROOT)) || entry.key().equals(host)) {
+        if (entry.key().equals(AsciiCase.lower(value)) || entry.key().equals(host)) {
           login(zone, host, entry);
           return;
         }

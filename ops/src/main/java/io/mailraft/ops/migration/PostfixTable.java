@@ -1,12 +1,12 @@
 package io.mailraft.ops.migration;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Line;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,8 +55,7 @@ final class PostfixTable {
       } else if (type.equals("inline")) {
         Matcher pair = INLINE.matcher(name);
         while (pair.find()) {
-          entries.add(
-              new Entry(pair.group(1).toLowerCase(Locale.ROOT), pair.group(2).strip(), parameter));
+          entries.add(new Entry(AsciiCase.lower(pair.group(1)), pair.group(2).strip(), parameter));
         }
       } else if (type.equals("static")) {
         entries.add(new Entry("*", name, parameter));
@@ -81,7 +80,7 @@ final class PostfixTable {
       if (words.length == 2) {
         entries.add(
             new Entry(
-                words[0].toLowerCase(Locale.ROOT),
+                AsciiCase.lower(words[0]),
                 words[1].strip(),
                 file.getFileName() + ":" + line.number()));
       }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft;
 
+import io.mailraft.config.AsciiCase;
 import java.net.InetAddress;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
@@ -7,7 +8,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,7 @@ record CertificateNames(List<String> dnsNames, List<InetAddress> addresses) {
     for (List<?> name : subjectAltNames(certificate)) {
       if (name.get(1) instanceof String text) {
         if (name.getFirst().equals(DNS_NAME)) {
-          dnsNames.add(text.toLowerCase(Locale.ROOT));
+          dnsNames.add(AsciiCase.lower(text));
         } else if (name.getFirst().equals(IP_ADDRESS)) {
           addresses.add(InetAddress.ofLiteral(text));
         }
@@ -66,7 +66,7 @@ record CertificateNames(List<String> dnsNames, List<InetAddress> addresses) {
     if (address != null) {
       return addresses.contains(address);
     }
-    String name = host.toLowerCase(Locale.ROOT);
+    String name = AsciiCase.lower(host);
     int dot = name.indexOf('.');
     return dnsNames.contains(name) || (dot > 0 && dnsNames.contains("*" + name.substring(dot)));
   }

@@ -2,6 +2,7 @@ package io.mailraft.queue.shard;
 
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.queue.MessageId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -72,25 +73,10 @@ final class SearchRow {
         .array();
   }
 
-  /** Returns whether two values are equal for a search. */
-  static boolean same(String one, String other) {
-    return lowerCase(one).equals(lowerCase(other));
-  }
-
-  /** Converts ASCII letters to lower case. */
-  static String lowerCase(String text) {
-    StringBuilder lowerCase = new StringBuilder(text.length());
-    for (int i = 0; i < text.length(); i++) {
-      char letter = text.charAt(i);
-      lowerCase.append(letter >= 'A' && letter <= 'Z' ? (char) (letter + 'a' - 'A') : letter);
-    }
-    return lowerCase.toString();
-  }
-
   /** Returns the 64-bit FNV-1a hash, which is equal on every machine and in every version. */
   static long hash(String value) {
     long hash = FNV_OFFSET;
-    for (byte each : lowerCase(value).getBytes(StandardCharsets.UTF_8)) {
+    for (byte each : AsciiCase.lower(value).getBytes(StandardCharsets.UTF_8)) {
       hash = (hash ^ (each & 0xff)) * FNV_PRIME;
     }
     return hash;

@@ -4,6 +4,7 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
@@ -361,6 +362,6 @@ public final class TimelineReader {
 
   /** Returns whether two addresses or tags are equal for a search. */
   public static boolean same(String one, String other) {
-    return SearchRow.same(one, other);
+    return AsciiCase.equal(one, other);
   }
 }

@@ -2,6 +2,7 @@ package io.mailraft.node.http.v1;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
@@ -119,7 +120,7 @@ final class ComplaintEndpoint implements BlockingCalls.Call {
     do {
       page = history.deliveries(id, next, MessageHistory.PAGE_MAX);
       for (ListedDelivery delivery : page) {
-        if (delivery.delivery().getAddress().equalsIgnoreCase(recipient)) {
+        if (AsciiCase.equal(delivery.delivery().getAddress(), recipient)) {
           return Optional.of(delivery);
         }
       }
