@@ -16,6 +16,10 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-config</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
   </dependencies>
 
 </project>

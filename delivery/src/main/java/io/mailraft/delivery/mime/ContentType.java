@@ -21,18 +21,31 @@ record ContentType(String type, String subtype, Optional<String> boundary) {
     }
     String text = value.get();
     int semicolon = text.indexOf(';');
-    String[] names =
+    String names =
         withoutComment(semicolon < 0 ? text : text.substring(0, semicolon))
-            .toLowerCase(Locale.ROOT)
-            .split("/", 2);
-    return names.length < 2 || names[0].isBlank() || names[1].isBlank()
+            .toLowerCase(Locale.ROOT);
+    int slash = names.indexOf('/');
+    return slash <= 0 || slash == names.length() - 1
         ? PLAIN
-        : new ContentType(names[0].strip(), names[1].strip(), parameter(text, "boundary"));
+        : new ContentType(
+            names.substring(0, slash).strip(),
+            names.substring(slash + 1).strip(),
+            parameter(text, "boundary"));
   }
 
   /** Returns a value without comments in parentheses. Nested comments do not occur in practice. */
   static String withoutComment(String text) {
-    return text.replaceAll("\\([^)]*\\)", "").strip();
+    StringBuilder rest = new StringBuilder();
+    int position = 0;
+    while (true) {
+      int open = text.indexOf('(', position);
+      int close = open < 0 ? -1 : text.indexOf(')', open);
+      if (close < 0) {
+        return rest.append(text, position, text.length()).toString().strip();
+      }
+      rest.append(text, position, open);
+      position = close + 1;
+    }
   }
 
   /** Returns the value of a parameter, with or without quotes. */

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Streaming converter of a message to 7-bit content with short lines (RFC 6152 3, RFC 2045 6).
@@ -27,6 +28,9 @@ public final class SevenBitConverter {
 
   private static final int DEPTH_MAX = 100;
   private static final int PART_HEADER_BYTES_MAX = 1 << 20;
+
+  /** Subtypes of {@code message} that contain a whole message. */
+  private static final Set<String> MESSAGE_SUBTYPES = Set.of("rfc822", "global", "news");
 
   /**
    * Content that is sent unchanged or not at all. Its lines are checked instead of encoded.
@@ -229,13 +233,16 @@ public final class SevenBitConverter {
         ContentType.withoutComment(section.value("content-transfer-encoding").orElse("7bit"))
             .toLowerCase(Locale.ROOT);
     String newEncoding = encoding;
-    boolean isIdentity = !encoding.matches("quoted-printable|base64|x-.*");
+    boolean isIdentity =
+        !encoding.equals("quoted-printable")
+            && !encoding.equals("base64")
+            && !encoding.startsWith("x-");
     if (type.type().equals("multipart")) {
       newEncoding = isIdentity ? "7bit" : encoding;
       beginMultipart(type);
     } else if (type.type().equals("message") && isIdentity) {
       newEncoding = "7bit";
-      if (type.subtype().matches("rfc822|global|news")) {
+      if (MESSAGE_SUBTYPES.contains(type.subtype())) {
         header = Optional.of(new ByteArrayOutputStream(1024));
         isMessage = true;
       } else {

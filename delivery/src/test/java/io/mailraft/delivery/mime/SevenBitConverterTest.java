@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.delivery.UnsendableContentException;
+import io.mailraft.testkit.ThreadCost;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -80,6 +82,21 @@ class SevenBitConverterTest {
       assertThat(parts(converted)).as("seed %d", seed).isEqualTo(parts(message));
       assertThat(convert(message, STRICT, new Random(seed + 1))).isEqualTo(converted);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Content-Type: ", "Content-Type: a/b; ", "Content-Transfer-Encoding: "})
+  void i13_open_comments_take_little_time(String start) throws Exception {
+    String part = "--b\r\n" + start + "(".repeat(15_000) + "=\r\n\r\ntext\r\n";
+    String message = "Content-Type: multipart/mixed; boundary=b\r\n\r\n" + part.repeat(10);
+    assertThat(ThreadCost.of(() -> convert(message)).cpuTime()).isLessThan(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void comments_in_the_type_and_the_encoding_are_ignored() throws Exception {
+    String part = "Content-Transfer-Encoding: (a) base64 (b)\r\n\r\nYQ==\r\n";
+    assertThat(convert("Content-Type: (a)multipart(b)/mixed; (c) boundary=b\r\n\r\n--b\r\n" + part))
+        .contains("\r\n--b\r\n", "\r\nYQ==");
   }
 
   @Test

@@ -1,12 +1,13 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import io.mailraft.node.json.JsonInputException;
 import jakarta.mail.internet.MimeUtility;
 import java.io.UnsupportedEncodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /**
  * Validation of text for header fields, and its encoding in ASCII (RFC 2047).
@@ -19,11 +20,15 @@ final class HeaderEncoder {
   private static final int UNFOLDABLE_CHARS = 900;
 
   private static final int WORD_BYTES_MAX = 18;
-  private static final Pattern SPACES = Pattern.compile("[ \\t]+");
-  private static final Pattern LINE_BREAKS =
-      Pattern.compile("[ \\t]*[\\r\\n\\x{2028}\\x{2029}]+[ \\t]*");
-  private static final Pattern CONTROLS = Pattern.compile("[\\x00-\\x08\\x0b-\\x1f\\x7f-\\x9f]");
-  private static final Pattern PLAIN_PHRASE = Pattern.compile("[A-Za-z0-9_ -]*");
+  private static final CharMatcher SPACE = CharMatcher.anyOf(" \t");
+  private static final CharMatcher LINE_BREAK = CharMatcher.anyOf("\r\n\u2028\u2029");
+  private static final CharMatcher CONTROL =
+      CharMatcher.javaIsoControl().and(CharMatcher.isNot('\t'));
+  private static final CharMatcher PLAIN_PHRASE =
+      CharMatcher.inRange('A', 'Z')
+          .or(CharMatcher.inRange('a', 'z'))
+          .or(CharMatcher.inRange('0', '9'))
+          .or(CharMatcher.anyOf("_ -"));
 
   /** Longer names are encoded, because a quoted string cannot always be folded. */
   private static final int QUOTED_CHARS_MAX = 200;
@@ -77,10 +82,28 @@ final class HeaderEncoder {
   static String text(String path, String value, int maxChars) throws JsonInputException {
     String text = value;
     if (value.chars().anyMatch(c -> Character.isISOControl(c) || c == 0x2028 || c == 0x2029)) {
-      text = CONTROLS.matcher(LINE_BREAKS.matcher(value).replaceAll(" ")).replaceAll("");
+      text = CONTROL.removeFrom(joinLines(value));
     }
     check(path, text, maxChars);
     return text;
+  }
+
+  private static String joinLines(String value) {
+    StringBuilder joined = new StringBuilder(value.length());
+    int position = 0;
+    for (int end = LINE_BREAK.indexIn(value); end >= 0; end = LINE_BREAK.indexIn(value, position)) {
+      joined.append(SPACE.trimTrailingFrom(value.substring(position, end))).append(' ');
+      position = skip(SPACE, value, skip(LINE_BREAK, value, end));
+    }
+    return joined.append(value, position, value.length()).toString();
+  }
+
+  private static int skip(CharMatcher skipped, String text, int from) {
+    int position = from;
+    while (position < text.length() && skipped.matches(text.charAt(position))) {
+      position++;
+    }
+    return position;
   }
 
   /**
@@ -117,7 +140,7 @@ final class HeaderEncoder {
     }
     StringBuilder encoded = new StringBuilder(value.length());
     StringBuilder text = new StringBuilder();
-    for (String word : SPACES.split(value, -1)) {
+    for (String word : Splitter.on(SPACE).omitEmptyStrings().split(value)) {
       if (isAscii(word) || word.indexOf('<') >= 0 || word.indexOf(':') >= 0) {
         appendWord(encoded, text.isEmpty() ? "" : phrase(text.toString()));
         text.setLength(0);
@@ -166,7 +189,7 @@ final class HeaderEncoder {
     if (name.contains("=?") || name.length() > QUOTED_CHARS_MAX) {
       return asciiWords(name);
     }
-    return PLAIN_PHRASE.matcher(name).matches() ? name : quoted(name);
+    return PLAIN_PHRASE.matchesAllOf(name) ? name : quoted(name);
   }
 
   /** Returns a quoted string (RFC 5322 3.2.4). */

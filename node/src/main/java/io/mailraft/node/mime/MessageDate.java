@@ -12,7 +12,6 @@ import java.time.temporal.ChronoField;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Date header field (RFC 5322 3.3), from the formats that applications use. */
 final class MessageDate {
@@ -38,9 +37,6 @@ final class MessageDate {
               .parseDefaulting(ChronoField.OFFSET_SECONDS, 0)
               .toFormatter(Locale.ENGLISH));
 
-  /** Name of the time zone after the offset, as in {@code +0100 (CET)}. */
-  private static final Pattern ZONE_COMMENT = Pattern.compile(" *\\([^()]*\\)$");
-
   private MessageDate() {}
 
   /**
@@ -49,7 +45,7 @@ final class MessageDate {
    * @throws JsonInputException if the date has another format
    */
   static String parse(String path, String text) throws JsonInputException {
-    String date = ZONE_COMMENT.matcher(text.strip()).replaceFirst("");
+    String date = withoutZoneName(text.strip());
     for (DateTimeFormatter format : READ) {
       Optional<OffsetDateTime> parsed = read(format, date);
       if (parsed.isPresent()) {
@@ -64,11 +60,19 @@ final class MessageDate {
 
   /** Returns the time in a Date header field (RFC 5322 3.3); empty if it is invalid. */
   static Optional<Instant> instant(String value) {
-    String date = ZONE_COMMENT.matcher(value.strip()).replaceFirst("");
+    String date = withoutZoneName(value.strip());
     return READ.stream()
         .flatMap(format -> read(format, date).stream())
         .findFirst()
         .map(OffsetDateTime::toInstant);
+  }
+
+  /** Removes the name of the time zone after the offset, as in {@code +0100 (CET)}. */
+  private static String withoutZoneName(String date) {
+    int open = date.lastIndexOf('(');
+    return open >= 0 && date.indexOf(')', open) == date.length() - 1
+        ? date.substring(0, open).stripTrailing()
+        : date;
   }
 
   private static Optional<OffsetDateTime> read(DateTimeFormatter format, String text) {
