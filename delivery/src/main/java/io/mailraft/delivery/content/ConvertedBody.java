@@ -1,5 +1,7 @@
 package io.mailraft.delivery.content;
 
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.MessageContentReader.OpenContent;
 import io.mailraft.delivery.mime.SevenBitConverter;
 import java.io.ByteArrayOutputStream;
@@ -12,13 +14,17 @@ final class ConvertedBody implements OpenContent {
 
   private final OpenContent body;
   private final SevenBitConverter converter;
+  private final ContentWork work;
+  private final Claim claim;
   private byte[] chunk = new byte[0];
   private int offset;
   private boolean ended;
 
-  ConvertedBody(OpenContent body, SevenBitConverter converter) {
+  ConvertedBody(OpenContent body, SevenBitConverter converter, ContentWork work, Claim claim) {
     this.body = body;
     this.converter = converter;
+    this.work = work;
+    this.claim = claim;
   }
 
   @Override
@@ -29,16 +35,21 @@ final class ConvertedBody implements OpenContent {
         chunk = body.next();
         offset = 0;
       }
-      if (chunk.length == 0) {
-        converter.end(out);
-        ended = true;
-      } else {
-        int count = Math.min(SLICE_BYTES, chunk.length - offset);
-        converter.write(chunk, offset, count, out);
-        offset += count;
-      }
+      ended = work.run(claim, "conversion", () -> convertSlice(out));
     }
     return out.toByteArray();
+  }
+
+  /** Converts the next slice of the chunk. Returns whether the body has ended. */
+  private boolean convertSlice(ByteArrayOutputStream out) throws IOException {
+    if (chunk.length == 0) {
+      converter.end(out);
+      return true;
+    }
+    int count = Math.min(SLICE_BYTES, chunk.length - offset);
+    converter.write(chunk, offset, count, out);
+    offset += count;
+    return false;
   }
 
   @Override

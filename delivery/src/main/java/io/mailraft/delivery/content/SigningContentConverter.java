@@ -3,6 +3,7 @@ package io.mailraft.delivery.content;
 import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
+import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageContentReader.OpenContent;
 import io.mailraft.delivery.dkim.DkimSigner;
@@ -32,10 +33,11 @@ import java.util.stream.Collectors;
  * since the message was received, and the body is read once. A converted body is read twice,
  * because its hash precedes it.
  *
- * <p>Thread-safe.
+ * <p>The calling thread reads the content, and {@link ContentWork} computes (I13). Thread-safe.
  */
 public final class SigningContentConverter implements ContentConverter {
   private final SigningKeySelector selector;
+  private final ContentWork work;
   private final InstantSource clock;
   private final SignatureCache signatures = new SignatureCache();
   private final Counter signed;
@@ -49,6 +51,13 @@ public final class SigningContentConverter implements ContentConverter {
    */
   public SigningContentConverter(
       SigningKeySelector selector, InstantSource clock, MeterRegistry registry) {
+    this(selector, ContentWork.UNRECORDED, clock, registry);
+  }
+
+  /** Creates a converter whose computations another runner performs. */
+  public SigningContentConverter(
+      SigningKeySelector selector, ContentWork work, InstantSource clock, MeterRegistry registry) {
+    this.work = work;
     this.selector = selector;
     this.clock = clock;
     this.signed = counter(registry, "signed");
@@ -86,33 +95,44 @@ public final class SigningContentConverter implements ContentConverter {
   @Override
   public Converted convert(MessageContentReader contents, Claim claim, boolean eightBitMime)
       throws IOException {
-    String id = claim.messageId();
     BodyProperties known = claim.message().body();
-    BodyProperties body = known.hash().isEmpty() ? scan(contents, id) : known;
-    StoredMessage stored = StoredMessage.open(contents.open(id));
+    BodyProperties body = known.hash().isEmpty() ? scan(contents, claim.messageId()) : known;
+    StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()));
     try {
-      HeaderFields original = HeaderFields.parse(withAdded(claim, stored.header()));
-      boolean isForeign = original.has("dkim-signature");
-      boolean converts = (body.eightBit() && !eightBitMime) || (body.longLines() && !isForeign);
-      if (!isForeign) {
-        original = HeaderEditor.fold(original);
-      }
-      if (!converts) {
-        Form form = new Form(id, original, body.hash(), Optional.empty());
-        return sign(form, contents, stored, claim);
-      }
-      converted.increment();
-      BodyLimits limits = new BodyLimits(eightBitMime, isForeign);
-      ByteArrayOutputStream header = new ByteArrayOutputStream(stored.header().length + 128);
-      ConvertedBody convertedBody =
-          new ConvertedBody(stored, SevenBitConverter.begin(original, limits, header));
-      Form form =
-          new Form(id, HeaderFields.parse(header.toByteArray()), body.hash(), Optional.of(limits));
-      return sign(form, contents, convertedBody, claim);
+      Plan plan =
+          work.run(
+              claim, "processing of the header", () -> plan(claim, body, stored, eightBitMime));
+      return sign(plan, contents, claim);
     } catch (IOException | RuntimeException e) {
       stored.close();
       throw e;
     }
+  }
+
+  /** Form of a message with its body and its keys. */
+  private record Plan(Form form, OpenContent body, SigningKeySelector.Selection selection) {}
+
+  private Plan plan(Claim claim, BodyProperties body, StoredMessage stored, boolean eightBitMime)
+      throws IOException {
+    String id = claim.messageId();
+    HeaderFields original = HeaderFields.parse(withAdded(claim, stored.header()));
+    boolean isForeign = original.has("dkim-signature");
+    boolean converts = (body.eightBit() && !eightBitMime) || (body.longLines() && !isForeign);
+    if (!isForeign) {
+      original = HeaderEditor.fold(original);
+    }
+    if (!converts) {
+      Form form = new Form(id, original, body.hash(), Optional.empty());
+      return new Plan(form, stored, selector.select(form.header(), claim));
+    }
+    converted.increment();
+    BodyLimits limits = new BodyLimits(eightBitMime, isForeign);
+    ByteArrayOutputStream header = new ByteArrayOutputStream(stored.header().length + 128);
+    ConvertedBody convertedBody =
+        new ConvertedBody(stored, SevenBitConverter.begin(original, limits, header), work, claim);
+    Form form =
+        new Form(id, HeaderFields.parse(header.toByteArray()), body.hash(), Optional.of(limits));
+    return new Plan(form, convertedBody, selector.select(form.header(), claim));
   }
 
   private static byte[] withAdded(Claim claim, byte[] header) {
@@ -136,9 +156,9 @@ public final class SigningContentConverter implements ContentConverter {
     return scanner.finish();
   }
 
-  private Converted sign(Form form, MessageContentReader contents, OpenContent body, Claim claim)
-      throws IOException {
-    SigningKeySelector.Selection selection = selector.select(form.header(), claim);
+  private Converted sign(Plan plan, MessageContentReader contents, Claim claim) throws IOException {
+    Form form = plan.form();
+    SigningKeySelector.Selection selection = plan.selection();
     List<SigningKey> keys = selection.keys();
     // A converted body is read to its end before anything is sent, even without a signature,
     // because the conversion can fail.
@@ -148,7 +168,7 @@ public final class SigningContentConverter implements ContentConverter {
             : signatures.get(
                 form.cacheKey() + claim.message().addedHeader(),
                 keys,
-                () -> signatureFields(form, keys, contents));
+                () -> signatureFields(form, keys, contents, claim));
     (keys.isEmpty() ? unsigned : signed).increment();
     String signature =
         keys.isEmpty()
@@ -156,15 +176,21 @@ public final class SigningContentConverter implements ContentConverter {
             : keys.stream()
                 .map(key -> key.domain() + " (" + key.selector() + ")")
                 .collect(Collectors.joining(", "));
-    return new Converted(new AssembledMessage(fields, form.header().section(), body), signature);
+    return new Converted(
+        new AssembledMessage(fields, form.header().section(), plan.body()), signature);
   }
 
-  private byte[] signatureFields(Form form, List<SigningKey> keys, MessageContentReader contents)
+  private byte[] signatureFields(
+      Form form, List<SigningKey> keys, MessageContentReader contents, Claim claim)
       throws IOException {
     String hash =
         form.conversion().isEmpty()
             ? form.bodyHash()
-            : convertedHash(form.id(), form.conversion().get(), contents);
+            : convertedHash(claim, form.conversion().get(), contents);
+    return work.run(claim, "signing", () -> signatureFields(form, hash, keys));
+  }
+
+  private byte[] signatureFields(Form form, String hash, List<SigningKey> keys) throws IOException {
     try {
       return DkimSigner.sign(form.header(), hash, keys, clock.instant());
     } catch (GeneralSecurityException e) {
@@ -172,14 +198,18 @@ public final class SigningContentConverter implements ContentConverter {
     }
   }
 
-  private static String convertedHash(String id, BodyLimits limits, MessageContentReader contents)
+  private String convertedHash(Claim claim, BodyLimits limits, MessageContentReader contents)
       throws IOException {
     BodyScanner scanner = new BodyScanner();
-    try (StoredMessage stored = StoredMessage.open(contents.open(id))) {
+    try (StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()))) {
       SevenBitConverter converter =
-          SevenBitConverter.begin(
-              HeaderFields.parse(stored.header()), limits, new ByteArrayOutputStream());
-      ConvertedBody body = new ConvertedBody(stored, converter);
+          work.run(
+              claim,
+              "conversion",
+              () ->
+                  SevenBitConverter.begin(
+                      HeaderFields.parse(stored.header()), limits, new ByteArrayOutputStream()));
+      ConvertedBody body = new ConvertedBody(stored, converter, work, claim);
       for (byte[] chunk = body.next(); chunk.length > 0; chunk = body.next()) {
         scanner.update(chunk, 0, chunk.length);
       }

@@ -49,6 +49,7 @@ import io.mailraft.config.HostPort;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.PoolSource;
 import io.mailraft.config.Setting;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.delivery.dns.DnssecStatus;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.node.check.DomainCheck;
@@ -314,18 +315,18 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void testReply(TestReplyRequest request, StreamObserver<TestReplyResponse> observer) {
-    respond(observer, () -> replies.handle(request));
+    respond(observer, () -> ComputePool.SHARED.run("reply rules", () -> replies.handle(request)));
   }
 
   @Override
   public void testRewriting(
       TestRewritingRequest request, StreamObserver<TestRewritingResponse> observer) {
-    respond(observer, () -> rewriting.handle(request));
+    respond(observer, () -> ComputePool.SHARED.run("rewriting", () -> rewriting.handle(request)));
   }
 
   @Override
   public void testScript(TestScriptRequest request, StreamObserver<TestScriptResponse> observer) {
-    respond(observer, () -> ScriptRpc.handle(request));
+    respond(observer, () -> ComputePool.SHARED.run("script", () -> ScriptRpc.handle(request)));
   }
 
   @Override

@@ -6,6 +6,7 @@ import com.github.difflib.algorithm.DiffAlgorithmListener;
 import com.github.difflib.patch.ChangeDelta;
 import com.github.difflib.patch.Chunk;
 import com.github.difflib.patch.Patch;
+import io.mailraft.delivery.compute.ComputePool;
 import java.util.Arrays;
 import java.util.List;
 
@@ -65,7 +66,7 @@ final class DocumentDiff {
   static String between(String oldName, String old, String newName, String next, int charsMax) {
     List<String> from = lines(old);
     List<String> to = lines(next);
-    Patch<String> patch = patch(from, to);
+    Patch<String> patch = ComputePool.SHARED.run("diff", () -> patch(from, to));
     return truncate(
         UnifiedDiffUtils.generateUnifiedDiff(oldName, newName, from, patch, CONTEXT), charsMax);
   }

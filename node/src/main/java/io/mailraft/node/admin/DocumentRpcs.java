@@ -13,6 +13,7 @@ import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigException;
 import io.mailraft.config.Durations;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.queue.ClusterDocuments;
 import io.mailraft.queue.DocumentConfirmation;
 import io.mailraft.queue.QueueException;
@@ -104,7 +105,9 @@ final class DocumentRpcs {
     checkText("comment", request.getComment(), 0, COMMENT_CHARS_MAX);
     ClusterDocumentYaml.Parsed next;
     try {
-      next = ClusterDocumentYaml.read(request.getYaml(), name);
+      next =
+          ComputePool.SHARED.run(
+              "cluster document", () -> ClusterDocumentYaml.read(request.getYaml(), name));
     } catch (ConfigException e) {
       throw error(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
     }
@@ -114,7 +117,8 @@ final class DocumentRpcs {
           Status.INVALID_ARGUMENT,
           name + ":1: the document is empty; to remove all settings, write zones: {}");
     }
-    ScriptRpc.problem(next.settings())
+    ComputePool.SHARED
+        .run("script", () -> ScriptRpc.problem(next.settings()))
         .ifPresent(
             problem -> {
               throw error(Status.INVALID_ARGUMENT, problem);

@@ -12,6 +12,7 @@ import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.config.AccessRight;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.DomainPattern;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.node.auth.AccountException.Reason;
 import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.KeyValueStore.Change;
@@ -203,7 +204,10 @@ public final class AccountStore {
           "invalid password; expected %d to %d characters"
               .formatted(PASSWORD_CHARS_MIN, Credentials.SECRET_CHARS_MAX));
     }
-    String hash = password.isEmpty() ? "" : PasswordHash.make(password, random);
+    String hash =
+        password.isEmpty()
+            ? ""
+            : ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random));
     edit(
         name,
         current -> {

@@ -1,6 +1,7 @@
 package io.mailraft.node.hook;
 
 import io.mailraft.config.HookLimits.OnError;
+import io.mailraft.delivery.compute.ComputePool;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class BoundHook implements AutoCloseable {
 
   /**
    * @param hook implements interfaces of {@link io.mailraft.plugin}
-   * @param runner threads of the hook; empty to call it on the thread of the client's session
+   * @param runner threads of the hook; empty if it only computes, like a script
    * @param resource closed after the last call
    */
   BoundHook(
@@ -85,7 +86,7 @@ final class BoundHook implements AutoCloseable {
   <T> Optional<T> call(String listener, Callable<T> call) throws HookException {
     long start = System.nanoTime();
     try {
-      T result = runner.isPresent() ? runner.get().call(listener, call) : callHere(call);
+      T result = runner.isPresent() ? runner.get().call(listener, call) : compute(call);
       successes.record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
       return Optional.of(result);
     } catch (HookFailedException e) {
@@ -99,9 +100,9 @@ final class BoundHook implements AutoCloseable {
     }
   }
 
-  private static <T> T callHere(Callable<T> call) throws HookFailedException {
+  private <T> T compute(Callable<T> call) throws HookFailedException {
     try {
-      return call.call();
+      return ComputePool.SHARED.run("hook " + name, call::call);
     } catch (Exception | StackOverflowError e) {
       throw HookFailedException.of(e);
     }

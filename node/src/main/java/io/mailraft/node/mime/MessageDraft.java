@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
 import java.io.IOException;
@@ -48,6 +49,9 @@ public final class MessageDraft {
   List<NamedAddress> envelopeTo = new ArrayList<>();
 
   DsnOptions dsn = DsnOptions.NONE;
+
+  /** Header fields as {@link #check} has encoded them. */
+  private Optional<byte[]> headerSection = Optional.empty();
 
   MessageDraft() {}
 
@@ -132,8 +136,15 @@ public final class MessageDraft {
     if (mailboxes(sender).size() > 1) {
       throw JsonInputException.field("sender", "must be one address");
     }
-    headerFields();
-    new MessageComposer(this).check();
+    headerSection =
+        Optional.of(
+            ComputePool.SHARED.run(
+                "composing",
+                () -> {
+                  byte[] section = headerFields().bytes();
+                  new MessageComposer(this).check();
+                  return section;
+                }));
   }
 
   /**
@@ -143,7 +154,11 @@ public final class MessageDraft {
    * @throws IOException if writing fails
    */
   public void writeTo(OutputStream out) throws IOException {
-    out.write(headerFields().bytes());
+    if (headerSection.isEmpty()) {
+      check();
+    }
+    out.write(headerSection.orElseThrow());
+    // The parts are only encoded, in blocks, and the thread waits for the queue between them.
     new MessageComposer(this).writeTo(out);
   }
 

@@ -7,6 +7,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ReportSettings;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.node.srs.SrsSenders;
 import io.mailraft.queue.ListedDelivery;
 import io.mailraft.queue.MessageHistory;
@@ -97,10 +98,11 @@ public final class ReportProcessor {
             ReportRecipients.isPostmaster(local)
                 ? AsciiCase.lower(new String(beginning, ISO_8859_1))
                 : local);
-    Optional<ParsedReport> report = ReportParser.parse(beginning);
+    Optional<ParsedReport> report =
+        ComputePool.SHARED.run("report", () -> ReportParser.parse(beginning));
     Optional<ParsedReport> complaint =
         report.isEmpty() && local.equals(ReportRecipients.ABUSE)
-            ? ReportParser.attachedMessage(beginning)
+            ? ComputePool.SHARED.run("report", () -> ReportParser.attachedMessage(beginning))
             : Optional.empty();
     // A person who writes to the postmaster may quote a return path.
     Optional<Subject> subject =
@@ -129,7 +131,9 @@ public final class ReportProcessor {
             .orElseGet(
                 () ->
                     new ParsedReport(
-                        ReportKind.OTHER_REPORT, "", ReportParser.describe(beginning)));
+                        ReportKind.OTHER_REPORT,
+                        "",
+                        ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
     recorder.record(subject.get().message(), subject.get().delivery(), read);
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
     return next.isPresent() ? forward(next.get(), envelope, upload) : subject.get().message().id();

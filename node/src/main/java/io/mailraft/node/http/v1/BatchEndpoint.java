@@ -1,6 +1,7 @@
 package io.mailraft.node.http.v1;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.ErrorMapper;
@@ -240,8 +241,13 @@ public final class BatchEndpoint implements BlockingCalls.Call {
     try (HeapReservation heap = heap();
         SpoolFile merged = spools.begin()) {
       try (OutputStream out = merged.output()) {
-        TemplateMerger.merge(
-            batch.template().orElseGet(() -> new JsonTree.Fields(Map.of())), fields, out);
+        JsonTree.Fields template = batch.template().orElseGet(() -> new JsonTree.Fields(Map.of()));
+        ComputePool.SHARED.run(
+            "template",
+            () -> {
+              TemplateMerger.merge(template, fields, out);
+              return merged;
+            });
       }
       return submitter.submit(merged.read(0, merged.size()), batch.client(), itemKey, heap);
     }
