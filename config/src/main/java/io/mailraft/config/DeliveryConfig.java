@@ -11,7 +11,7 @@ import java.util.Optional;
  *     listener
  * @param receivers settings for receivers where the cluster document has none
  * @param refusedNetworks networks to which mail is not delivered if an MX record leads there, in
- *     addition to loopback
+ *     addition to loopback and link-local networks
  * @param authorities PEM file with the certificate authorities of remote hosts; empty for those of
  *     the Java runtime
  */

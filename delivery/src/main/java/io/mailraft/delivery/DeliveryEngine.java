@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.mailraft.config.ReceiverActions;
 import io.mailraft.config.Throttle;
 import io.mailraft.config.ZoneConfig;
+import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ReplyClassifier;
@@ -126,9 +127,12 @@ public final class DeliveryEngine implements AutoCloseable {
     this.background =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("delivery-dns-", 0).factory());
     this.dns = new DnsResolver(settings.dns(), background);
+    AddressCheck addresses =
+        new AddressCheck(settings.loopbackMx(), settings.delivery().refusedNetworks());
     this.stsPolicies =
         new StsPolicies(
             dns,
+            addresses,
             settings.tls().stsPolicies(),
             settings.tls().authorities(),
             settings.tls().stsPort(),
@@ -141,8 +145,7 @@ public final class DeliveryEngine implements AutoCloseable {
         new EngineResources(
             new MxResolver(dns, settings.helo(), stsPolicies::of, domainCertificates),
             new ConnectionAttempt.Context(
-                new HostAddressResolver(
-                    dns, sources, settings.loopbackMx(), settings.delivery().refusedNetworks()),
+                new HostAddressResolver(dns, sources, addresses),
                 sources,
                 new HostFailureCache(),
                 new TlsContexts(settings.tls().authorities(), domainCertificates),

@@ -32,6 +32,7 @@ final class SlowPolicyHostTest {
         dns.mx(domain, 10, "mx.host.example");
       }
       dns.address("mx.host.example", "127.0.0.1").txt("_mta-sts.to.example", "v=STSv1; id=1;");
+      dns.address("mta-sts.to.example", "127.0.0.1");
       policies.policy("to.example", "version: STSv1\n...");
       rig.engine.offer(rig.message("rcpt@to.example"));
       Outcome other = rig.deliver(rig.message("rcpt@other.example")).getFirst();

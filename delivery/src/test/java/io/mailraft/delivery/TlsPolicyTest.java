@@ -204,10 +204,15 @@ final class TlsPolicyTest {
     }
   }
 
+  private FakeDnsServer announcePolicy(String domain) {
+    return dns.address("mta-sts." + domain, "127.0.0.1")
+        .txt("_mta-sts." + domain, "v=STSv1; id=1;");
+  }
+
   @Test
   void an_enforced_sts_policy_requires_a_valid_certificate_and_stops_no_other_domain()
       throws Exception {
-    dns.txt("_mta-sts.to.example", "v=STSv1; id=1;");
+    announcePolicy("to.example");
     policies.policy("to.example", ENFORCE);
     try (SmtpSink sink = sink(authority.issue(MX));
         Rig rig = rig(sink).start()) {
@@ -227,9 +232,9 @@ final class TlsPolicyTest {
 
   @Test
   void an_sts_policy_without_the_mx_host_defers_only_its_own_domain() throws Exception {
-    dns.txt("_mta-sts.to.example", "v=STSv1; id=1;");
+    announcePolicy("to.example");
     policies.policy("to.example", ENFORCE.replace("*.host.example", "mx.old.example"));
-    dns.txt("_mta-sts.strict.example", "v=STSv1; id=1;").mx("strict.example", 10, MX);
+    announcePolicy("strict.example").mx("strict.example", 10, MX);
     policies.policy("strict.example", ENFORCE);
     try (SmtpSink sink = sink(authority.issue(MX));
         Rig rig = rig(sink).start()) {
@@ -241,7 +246,7 @@ final class TlsPolicyTest {
 
   @Test
   void a_policy_in_testing_mode_changes_nothing() throws Exception {
-    dns.txt("_mta-sts.to.example", "v=STSv1; id=1;");
+    announcePolicy("to.example");
     policies.policy("to.example", ENFORCE.replace("enforce", "testing"));
     try (SmtpSink sink = sink(authority.issue("wrong.example"));
         Rig rig = rig(sink).start()) {
@@ -251,7 +256,7 @@ final class TlsPolicyTest {
 
   @Test
   void the_operator_can_require_tls_or_switch_it_off() throws Exception {
-    dns.txt("_mta-sts.to.example", "v=STSv1; id=1;");
+    announcePolicy("to.example");
     policies.policy("to.example", ENFORCE);
     try (SmtpSink sink = sink(authority.issue("wrong.example"));
         Rig rig = rig(sink).security(level(TlsLevel.NONE)).start()) {

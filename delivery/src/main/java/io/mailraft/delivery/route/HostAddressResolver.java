@@ -1,13 +1,13 @@
 package io.mailraft.delivery.route;
 
-import io.mailraft.config.Cidr;
 import io.mailraft.config.ZonePool;
 import io.mailraft.delivery.ClusterListeners;
 import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.dns.AddressCheck;
+import io.mailraft.delivery.dns.Addresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,9 +15,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.xbill.DNS.AAAARecord;
-import org.xbill.DNS.ARecord;
-import org.xbill.DNS.Record;
 import org.xbill.DNS.Type;
 
 /**
@@ -55,32 +52,17 @@ public final class HostAddressResolver {
 
   private final DnsResolver dns;
   private final DefaultSources sources;
-  private final boolean loopbackMx;
-  private final List<Cidr> refused;
+  private final AddressCheck check;
   private volatile ClusterListeners listeners = ClusterListeners.NONE;
 
-  /**
-   * @param refused networks that MX records must not lead to
-   */
-  public HostAddressResolver(
-      DnsResolver dns, DefaultSources sources, boolean loopbackMx, List<Cidr> refused) {
+  public HostAddressResolver(DnsResolver dns, DefaultSources sources, AddressCheck check) {
     this.dns = dns;
     this.sources = sources;
-    this.loopbackMx = loopbackMx;
-    this.refused = refused;
+    this.check = check;
   }
 
   public void listeners(ClusterListeners present) {
     listeners = present;
-  }
-
-  /** Returns the address of 4 or 16 bytes. */
-  public static InetAddress of(byte[] bytes) {
-    try {
-      return InetAddress.getByAddress(bytes);
-    } catch (UnknownHostException e) {
-      throw new IllegalArgumentException(bytes.length + " bytes are not an address", e);
-    }
   }
 
   /**
@@ -113,7 +95,7 @@ public final class HostAddressResolver {
     return six.thenCombine(
         four,
         (aaaa, a) -> {
-          List<InetAddress> found = order(addresses(aaaa), addresses(a), ipv6);
+          List<InetAddress> found = order(Addresses.in(aaaa), Addresses.in(a), ipv6);
           if (!found.isEmpty()) {
             return usable(host, site, reaches, found, canonical(host, a, aaaa), signed(a, aaaa));
           }
@@ -174,9 +156,14 @@ public final class HostAddressResolver {
                       .formatted(host.name(), text(address), site.port(), own.get().origin())));
         }
       }
-      allowed = found.stream().filter(address -> refusal(host, address).isEmpty()).toList();
+      allowed = found.stream().filter(address -> check.refusal(address).isEmpty()).toList();
       if (allowed.isEmpty()) {
-        return unusable(554, "5.4.6", refusal(host, found.getFirst()).orElseThrow());
+        InetAddress first = found.getFirst();
+        return unusable(
+            554,
+            "5.4.6",
+            "Host %s [%s] %s"
+                .formatted(host.name(), text(first), check.refusal(first).orElseThrow()));
       }
     }
     List<InetAddress> reached = allowed.stream().filter(reaches).toList();
@@ -189,43 +176,8 @@ public final class HostAddressResolver {
     return new Result.Usable(reached, canonical, authenticated);
   }
 
-  /** Returns why an MX record must not lead to the address; empty if it may. */
-  private Optional<String> refusal(Route.Host host, InetAddress address) {
-    String named = "Host " + host.name() + " [" + text(address) + "]";
-    if (!loopbackMx && forbidden(address)) {
-      return Optional.of(named + " points back to this machine");
-    }
-    return refused.stream()
-        .filter(network -> network.contains(address))
-        .findFirst()
-        .map(
-            network ->
-                named + " is in a refused network (delivery.refusedNetworks " + network + ")");
-  }
-
-  private static boolean forbidden(InetAddress address) {
-    return address.isLoopbackAddress()
-        || address.isAnyLocalAddress()
-        || address.isMulticastAddress();
-  }
-
   private static Result unusable(int code, String enhanced, String text) {
     return new Result.Unusable(SmtpReply.of(code, enhanced, text), false);
-  }
-
-  private static List<InetAddress> addresses(DnsResolver.Answer answer) {
-    List<InetAddress> addresses = new ArrayList<>();
-    if (answer instanceof DnsResolver.Answer.Found(List<Record> records, _)) {
-      for (Record record : records) {
-        if (record instanceof ARecord a) {
-          addresses.add(a.getAddress());
-        } else if (record instanceof AAAARecord aaaa) {
-          // getAddress converts an IPv4-mapped address to the IPv4 address.
-          addresses.add(of(aaaa.getAddress().getAddress()));
-        }
-      }
-    }
-    return addresses;
   }
 
   private static List<InetAddress> order(

@@ -3,6 +3,7 @@ package io.mailraft.delivery.tls;
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.config.AsciiCase;
+import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.IOException;
 import java.time.Duration;
@@ -56,6 +57,7 @@ public final class StsPolicies implements AutoCloseable {
    */
   public StsPolicies(
       DnsResolver dns,
+      AddressCheck addresses,
       StsPolicyStore store,
       TrustManagerFactory authorities,
       int port,
@@ -63,7 +65,7 @@ public final class StsPolicies implements AutoCloseable {
       Executor executor) {
     this.dns = dns;
     this.store = store;
-    this.fetcher = new StsPolicyFetcher(authorities, port, executor);
+    this.fetcher = new StsPolicyFetcher(dns, addresses, authorities, port);
     this.clock = clock;
     this.executor = executor;
     this.policies =

@@ -1,28 +1,42 @@
 package io.mailraft.delivery.tls;
 
+import io.mailraft.delivery.dns.AddressCheck;
+import io.mailraft.delivery.dns.Addresses;
+import io.mailraft.delivery.dns.DnsResolver;
+import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
+import org.xbill.DNS.Type;
 
 /**
  * HTTPS client for the policy files of MTA-STS (RFC 8461 3.3). The owner of any domain can name the
- * server, so size, time and number of requests are limited, and redirects are not followed.
+ * server, so size, time and number of requests are limited, and redirects are not followed. The
+ * client connects only to addresses that it has checked, which the HTTP client of the JDK cannot
+ * do.
  */
 final class StsPolicyFetcher implements AutoCloseable {
   /** Maximum time of a request, including the wait for its turn. */
@@ -32,38 +46,39 @@ final class StsPolicyFetcher implements AutoCloseable {
   private static final Duration CANCELLED_AFTER = Duration.ofSeconds(2);
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
-  private static final int BYTES_MAX = 64 * 1024;
   static final int REQUESTS_MAX = 50;
-  private static final int OK = 200;
 
-  private final HttpClient client;
+  /** Addresses of each family that a request tries. */
+  private static final int ADDRESSES_MAX = 2;
+
+  /** Time for a connection to an address that is not the last one. */
+  private static final int CONNECT_MILLIS = 3_000;
+
+  private final DnsResolver dns;
+  private final AddressCheck check;
+  private final SSLSocketFactory sockets;
   private final int port;
   private final Semaphore requests = new Semaphore(REQUESTS_MAX);
 
   /** Requests in progress, the oldest first. */
   private final Queue<Running> running = new ConcurrentLinkedQueue<>();
 
-  private record Running(CompletableFuture<HttpResponse<String>> response, long startNanos) {}
+  private record Running(Future<String> response, long startNanos) {}
 
   /**
    * @param port port of the policy hosts: 443, except in tests
    */
-  StsPolicyFetcher(TrustManagerFactory authorities, int port, Executor executor) {
+  StsPolicyFetcher(DnsResolver dns, AddressCheck check, TrustManagerFactory authorities, int port) {
+    this.dns = dns;
+    this.check = check;
     this.port = port;
-    SSLContext context;
     try {
-      context = SSLContext.getInstance("TLS");
+      SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, authorities.getTrustManagers(), null);
+      this.sockets = context.getSocketFactory();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("no TLS", e);
     }
-    this.client =
-        HttpClient.newBuilder()
-            .sslContext(context)
-            .connectTimeout(TIME_MAX)
-            .followRedirects(HttpClient.Redirect.NEVER)
-            .executor(executor)
-            .build();
   }
 
   /**
@@ -79,34 +94,13 @@ final class StsPolicyFetcher implements AutoCloseable {
       }
       cancelSlowest();
     }
+    FutureTask<String> response = new FutureTask<>(() -> get("mta-sts." + domain));
+    Running request = new Running(response, System.nanoTime());
+    running.add(request);
     try {
-      URI address =
-          URI.create(
-              "https://mta-sts."
-                  + domain
-                  + (port == 443 ? "" : ":" + port)
-                  + "/.well-known/mta-sts.txt");
-      // The timeout of a request does not cover the body, so the future has a timeout, too.
-      CompletableFuture<HttpResponse<String>> response =
-          client.sendAsync(
-              HttpRequest.newBuilder(address).timeout(TIME_MAX).build(),
-              HttpResponse.BodyHandlers.limiting(
-                  HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8), BYTES_MAX));
-      Running request = new Running(response, System.nanoTime());
-      running.add(request);
-      try {
-        HttpResponse<String> answer =
-            response.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        if (answer.statusCode() != OK) {
-          throw new IOException("status " + answer.statusCode());
-        }
-        return answer.body();
-      } finally {
-        running.remove(request);
-        response.cancel(true);
-      }
-    } catch (IllegalArgumentException e) {
-      throw new IOException("invalid policy host", e);
+      // The interrupt of a virtual thread closes the socket for which the thread waits.
+      Thread.ofVirtual().name("mta-sts-request").start(response);
+      return response.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (CancellationException e) {
       throw new IOException(
           "no complete answer within "
@@ -118,7 +112,65 @@ final class StsPolicyFetcher implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IOException(CertificateProblem.describe(e), e);
     } finally {
+      running.remove(request);
+      response.cancel(true);
       requests.release();
+    }
+  }
+
+  private String get(String host) throws IOException, InterruptedException, ExecutionException {
+    try (Socket socket = connect(addresses(host));
+        SSLSocket tls = (SSLSocket) sockets.createSocket(socket, host, port, true)) {
+      SSLParameters parameters = tls.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      parameters.setServerNames(List.of(new SNIHostName(host)));
+      tls.setSSLParameters(parameters);
+      String request =
+          "GET /.well-known/mta-sts.txt HTTP/1.1\r\nHost: "
+              + (port == 443 ? host : host + ":" + port)
+              + "\r\nUser-Agent: mailraft\r\nConnection: close\r\n\r\n";
+      tls.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      return StsResponseReader.body(new BufferedInputStream(tls.getInputStream()));
+    }
+  }
+
+  /** Returns the allowed addresses of a host, at least one. */
+  private List<InetAddress> addresses(String host)
+      throws IOException, InterruptedException, ExecutionException {
+    List<InetAddress> allowed = new ArrayList<>();
+    String problem = "no address found for host " + host;
+    for (Future<DnsResolver.Answer> lookup :
+        List.of(dns.lookup(host, Type.A), dns.lookup(host, Type.AAAA))) {
+      int countMax = allowed.size() + ADDRESSES_MAX;
+      for (InetAddress address : Addresses.in(lookup.get())) {
+        Optional<String> refusal = check.refusal(address);
+        if (refusal.isPresent()) {
+          problem = "host " + host + " [" + address.getHostAddress() + "] " + refusal.get();
+        } else if (allowed.size() < countMax) {
+          allowed.add(address);
+        }
+      }
+    }
+    if (allowed.isEmpty()) {
+      throw new IOException(problem);
+    }
+    return allowed;
+  }
+
+  /** Connects to the first address that accepts the connection. */
+  private Socket connect(List<InetAddress> addresses) throws IOException {
+    for (int i = 0; ; i++) {
+      boolean last = i + 1 == addresses.size();
+      Socket socket = new Socket(Proxy.NO_PROXY);
+      try {
+        socket.connect(new InetSocketAddress(addresses.get(i), port), last ? 0 : CONNECT_MILLIS);
+        return socket;
+      } catch (IOException e) {
+        socket.close();
+        if (last || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+      }
     }
   }
 
@@ -134,6 +186,6 @@ final class StsPolicyFetcher implements AutoCloseable {
 
   @Override
   public void close() {
-    client.shutdownNow();
+    running.forEach(request -> request.response().cancel(true));
   }
 }

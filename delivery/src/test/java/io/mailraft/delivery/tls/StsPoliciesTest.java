@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.config.Cidr;
 import io.mailraft.config.DnsConfig;
 import io.mailraft.config.HostPort;
+import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.TestAuthority;
@@ -34,9 +36,10 @@ final class StsPoliciesTest {
 
   private final TestAuthority authority = TestAuthority.create("authority");
   private final PolicyHost host = new PolicyHost(authority, DOMAIN);
-  private final FakeDnsServer dns = FakeDnsServer.start();
+  private final FakeDnsServer dns = FakeDnsServer.start().address("mta-sts." + DOMAIN, "127.0.0.1");
   private final Store store = new Store();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private AddressCheck addresses = new AddressCheck(true, List.of());
   private Instant now = Instant.parse("2026-12-01T00:00:00Z");
 
   StsPoliciesTest() throws IOException {}
@@ -62,14 +65,17 @@ final class StsPoliciesTest {
     threads.shutdownNow();
   }
 
+  private DnsResolver resolver() {
+    return new DnsResolver(
+        new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
+        threads);
+  }
+
   /** Returns the policy as a process sees it that has just started. */
   private Optional<StsPolicy.Mode> found() throws IOException {
-    DnsResolver resolver =
-        new DnsResolver(
-            new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
-            threads);
     try (StsPolicies policies =
-        new StsPolicies(resolver, store, authority.trust(), host.port(), () -> now, threads)) {
+        new StsPolicies(
+            resolver(), addresses, store, authority.trust(), host.port(), () -> now, threads)) {
       return policies.of(DOMAIN).join().map(StsPolicy::mode);
     }
   }
@@ -117,6 +123,29 @@ final class StsPoliciesTest {
   }
 
   @Test
+  void a_policy_host_on_this_machine_or_in_a_refused_network_gets_no_request() throws Exception {
+    publish("1");
+    host.policy(DOMAIN, ENFORCE);
+    addresses = new AddressCheck(false, List.of());
+    assertThat(found()).isEmpty();
+    addresses = new AddressCheck(true, List.of(Cidr.parse("127.0.0.0/8")));
+    assertThat(found()).isEmpty();
+    assertThat(host.requests()).isZero();
+  }
+
+  @Test
+  void a_policy_host_needs_a_certificate_for_its_name() throws Exception {
+    dns.address("mta-sts.other.example", "127.0.0.1");
+    host.policy("other.example", ENFORCE);
+    try (StsPolicyFetcher fetcher =
+        new StsPolicyFetcher(resolver(), addresses, authority.trust(), host.port())) {
+      assertThat(catchThrowable(() -> fetcher.fetch("other.example")))
+          .hasMessageContaining("mta-sts.other.example");
+    }
+    assertThat(host.requests()).isZero();
+  }
+
+  @Test
   void an_oversized_policy_is_ignored() throws Exception {
     publish("1");
     host.policy(DOMAIN, ENFORCE + "x: y\n".repeat(20_000));
@@ -129,9 +158,11 @@ final class StsPoliciesTest {
     String[] silent = new String[StsPolicyFetcher.REQUESTS_MAX];
     for (int i = 0; i < silent.length; i++) {
       silent[i] = "silent" + i + ".example";
+      dns.address("mta-sts." + silent[i], "127.0.0.1");
     }
     try (PolicyHost hosts = new PolicyHost(authority, silent);
-        StsPolicyFetcher fetcher = new StsPolicyFetcher(authority.trust(), hosts.port(), threads)) {
+        StsPolicyFetcher fetcher =
+            new StsPolicyFetcher(resolver(), addresses, authority.trust(), hosts.port())) {
       Queue<String> failures = new ConcurrentLinkedQueue<>();
       for (String domain : silent) {
         hosts.policy(domain, "version: STSv1\n...");
@@ -144,8 +175,7 @@ final class StsPoliciesTest {
       hosts.policy("silent0.example", ENFORCE);
       assertThat(fetcher.fetch("silent0.example")).isEqualTo(ENFORCE);
       Await.until(timeout, "a failure", () -> !failures.isEmpty());
-      // The first text comes from the fetcher, and the second one from the HTTP client.
-      assertThat(failures.peek()).containsAnyOf("other policy hosts wait", "Request cancelled");
+      assertThat(failures.peek()).contains("other policy hosts wait");
     }
   }
 }

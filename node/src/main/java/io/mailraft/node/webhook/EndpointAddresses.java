@@ -3,8 +3,8 @@ package io.mailraft.node.webhook;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.WebhookConfig;
+import io.mailraft.delivery.dns.Addresses;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.delivery.route.HostAddressResolver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -15,9 +15,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
-import org.xbill.DNS.AAAARecord;
-import org.xbill.DNS.ARecord;
-import org.xbill.DNS.Record;
 import org.xbill.DNS.Type;
 
 /**
@@ -145,14 +142,9 @@ public final class EndpointAddresses {
     boolean failed = false;
     for (CompletableFuture<DnsResolver.Answer> lookup : lookups) {
       try {
-        switch (lookup.get(timeoutMillis, TimeUnit.MILLISECONDS)) {
-          case DnsResolver.Answer.Found(List<Record> records, _) ->
-              records.forEach(record -> add(record, found));
-          case DnsResolver.Answer.Failed _ -> failed = true;
-          default -> {
-            // The host has no address of this family.
-          }
-        }
+        DnsResolver.Answer answer = lookup.get(timeoutMillis, TimeUnit.MILLISECONDS);
+        found.addAll(Addresses.in(answer));
+        failed |= answer instanceof DnsResolver.Answer.Failed;
       } catch (ExecutionException | TimeoutException e) {
         throw new IOException("DNS lookup failed for " + host, e);
       }
@@ -161,14 +153,5 @@ public final class EndpointAddresses {
       throw new IOException("DNS lookup failed for " + host);
     }
     return found;
-  }
-
-  private static void add(Record record, List<InetAddress> found) {
-    if (record instanceof ARecord a) {
-      found.add(a.getAddress());
-    } else if (record instanceof AAAARecord aaaa) {
-      // Converts an IPv4-mapped address to the IPv4 address.
-      found.add(HostAddressResolver.of(aaaa.getAddress().getAddress()));
-    }
   }
 }

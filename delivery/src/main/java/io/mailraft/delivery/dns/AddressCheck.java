@@ -1,0 +1,75 @@
+package io.mailraft.delivery.dns;
+
+import io.mailraft.config.Cidr;
+import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Check of the addresses to which the DNS records of a recipient domain lead: those of MX hosts and
+ * of the policy hosts of MTA-STS. Anybody can publish such records. Thread-safe.
+ */
+public final class AddressCheck {
+  /** Link-local networks, and the IPv6 network in which AWS serves the data of a machine. */
+  private static final List<Cidr> LINK_LOCAL =
+      networks("169.254.0.0/16", "fe80::/10", "fd00:ec2::/32");
+
+  /** Networks whose addresses end with an IPv4 address (RFC 4291, 2765, 6052, 8215). */
+  private static final List<Cidr> IPV4_AT_END =
+      networks("::/96", "::ffff:0:0:0/96", "64:ff9b::/96", "64:ff9b:1::/48");
+
+  /** Network whose addresses have an IPv4 address after the prefix (RFC 3056). */
+  private static final Cidr SIX_TO_FOUR = Cidr.parse("2002::/16");
+
+  private final boolean loopback;
+  private final List<Cidr> refused;
+
+  /**
+   * @param loopback whether addresses of this machine are allowed; for tests only
+   * @param refused networks that the operator refuses
+   */
+  public AddressCheck(boolean loopback, List<Cidr> refused) {
+    this.loopback = loopback;
+    this.refused = List.copyOf(refused);
+  }
+
+  private static List<Cidr> networks(String... texts) {
+    return Stream.of(texts).map(Cidr::parse).toList();
+  }
+
+  /**
+   * Returns why this node must not connect to an address, like "has a link-local address"; empty if
+   * it may.
+   */
+  public Optional<String> refusal(InetAddress address) {
+    return problem(address).or(() -> embeddedIpv4(address).flatMap(this::problem));
+  }
+
+  private Optional<String> problem(InetAddress address) {
+    if (!loopback
+        && (address.isLoopbackAddress()
+            || address.isAnyLocalAddress()
+            || address.isMulticastAddress())) {
+      return Optional.of("points back to this machine");
+    }
+    if (Cidr.anyContains(LINK_LOCAL, address)) {
+      return Optional.of("has a link-local address");
+    }
+    return refused.stream()
+        .filter(network -> network.contains(address))
+        .findFirst()
+        .map(network -> "is in a refused network (delivery.refusedNetworks " + network + ")");
+  }
+
+  /** Returns the IPv4 address to which a gateway passes the connections to an IPv6 address. */
+  private static Optional<InetAddress> embeddedIpv4(InetAddress address) {
+    boolean atEnd = Cidr.anyContains(IPV4_AT_END, address);
+    if (!atEnd && !SIX_TO_FOUR.contains(address)) {
+      return Optional.empty();
+    }
+    int start = atEnd ? 12 : 2;
+    return Optional.of(Addresses.of(Arrays.copyOfRange(address.getAddress(), start, start + 4)));
+  }
+}
