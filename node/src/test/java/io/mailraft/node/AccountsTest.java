@@ -9,6 +9,7 @@ import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.AuditEntry;
 import io.mailraft.api.admin.CreateLoginRequest;
+import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.GetAccountRequest;
 import io.mailraft.api.admin.ImportAccountsRequest;
 import io.mailraft.api.admin.ListAuditEntriesRequest;
@@ -370,6 +371,68 @@ class AccountsTest extends SendApiCase {
       assertThat(request("POST", MESSAGES, "{}", "Cookie", session).body())
           .doesNotContain("MissingHeader");
     }
+  }
+
+  private static int whoAmI(String cookie) throws Exception {
+    return request("GET", "/v1/admin/whoami", "", "Cookie", cookie).statusCode();
+  }
+
+  private static void endSessions(EndSessionsRequest.Builder request) throws Exception {
+    var _ = call(accounts -> accounts.endSessions(request.build()));
+  }
+
+  @Test
+  void i12_an_admin_ends_sessions_and_unused_links() throws Exception {
+    add(account("leaving"), Role.READ);
+    add(account("staying"), Role.READ);
+    String operator = cookie(request("POST", SESSION, login("")));
+    String leaving = cookie(request("POST", SESSION, login("leaving")));
+    String staying = cookie(request("POST", SESSION, login("staying")));
+    String unused = login("");
+    assertThat(whoAmI(operator)).isEqualTo(200);
+
+    endSessions(EndSessionsRequest.newBuilder());
+    assertThat(whoAmI(operator)).isEqualTo(401);
+    assertThat(request("POST", SESSION, unused).statusCode()).isEqualTo(403);
+    assertThat(whoAmI(leaving)).isEqualTo(200);
+    endSessions(EndSessionsRequest.newBuilder().setAccount("leaving"));
+    assertThat(whoAmI(leaving)).isEqualTo(401);
+    assertThat(whoAmI(staying)).isEqualTo(200);
+    endSessions(EndSessionsRequest.newBuilder().setAll(true));
+    assertThat(whoAmI(staying)).isEqualTo(401);
+    assertThat(audit("end sessions"))
+        .extracting(AuditEntry::getTarget)
+        .containsExactlyInAnyOrder("all", "leaving", "operators");
+  }
+
+  private static int post(String path, String body, String authorization) throws Exception {
+    return request("POST", "/v1/admin/" + path, body, "Authorization", authorization).statusCode();
+  }
+
+  @Test
+  void i12_only_admins_can_send_code_or_a_document() throws Exception {
+    add(account("tester"), Role.OPERATE);
+    String login = basic("tester", PASSWORD);
+    String script = "{\"code\": \"function sender() {}\", \"recipients\": [\"a@one.example\"]}";
+    assertThat(post("scripts/test", script, login)).isEqualTo(403);
+    assertThat(post("replies/test", "{\"reply\": \"550 no\", \"yaml\": \"zones: {}\"}", login))
+        .isEqualTo(403);
+  }
+
+  @Test
+  void i12_failed_calls_displace_only_each_other_in_the_audit_log() throws Exception {
+    add(account("noisy"), Role.OPERATE);
+    String login = "Bearer " + addKey("noisy").getSecret();
+    String probe = "{\"recipient\": \"probed@one.example\", \"timeoutMillis\": 30000}";
+    assertThat(post("probe", probe, login)).isEqualTo(200);
+    assertThat(post("webhooks/first-call/test", "{}", login)).isEqualTo(404);
+    await("the failed call in the audit log", () -> !audit("first-call").isEmpty());
+    for (int calls = 0; calls < 300 || !audit("flood-150.").isEmpty(); calls++) {
+      assertThat(calls).as("calls until entries are deleted").isLessThan(2_000);
+      assertThat(post("webhooks/flood-" + calls + ".x/test", "{}", login)).isEqualTo(404);
+    }
+    assertThat(audit("first-call")).extracting(AuditEntry::getAction).containsOnly("test webhook");
+    assertThat(audit("probed@")).extracting(AuditEntry::getAction).containsOnly("probe");
   }
 
   @Test

@@ -7,6 +7,8 @@ import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.CreateLoginRequest;
 import io.mailraft.api.admin.CreateLoginResponse;
+import io.mailraft.api.admin.EndSessionsRequest;
+import io.mailraft.api.admin.EndSessionsResponse;
 import io.mailraft.api.admin.GetAccountRequest;
 import io.mailraft.api.admin.ImportAccountsRequest;
 import io.mailraft.api.admin.ImportAccountsResponse;
@@ -395,6 +397,41 @@ final class AccountCommand {
     CreateLoginResponse login = call(options, accounts -> accounts.createLogin(request));
     if (!printsJson(options, login, spec.commandLine().getOut())) {
       spec.commandLine().getOut().println(login.getUrl());
+    }
+    return 0;
+  }
+
+  @Command(
+      name = "logout",
+      description = {
+        "Ends sessions of the web console on all nodes, and deletes their unused links.",
+        "Without NAME, it ends all sessions from \"mailraft account login\" without a name."
+      },
+      mixinStandardHelpOptions = true,
+      versionProvider = Main.Version.class)
+  int logout(
+      @Parameters(
+              index = "0",
+              paramLabel = "NAME",
+              arity = "0..1",
+              description = "Account of the sessions.")
+          Optional<String> name,
+      @Option(names = "--all", description = "End all sessions, with and without an account.")
+          boolean all,
+      @Mixin ReasonOption reason,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    EndSessionsRequest request =
+        EndSessionsRequest.newBuilder()
+            .setAccount(name.orElse(""))
+            .setAll(all)
+            .setReason(reason.text())
+            .build();
+    EndSessionsResponse ended = call(options, accounts -> accounts.endSessions(request));
+    PrintWriter out = spec.commandLine().getOut();
+    if (!printsJson(options, ended, out)) {
+      out.println("Sessions ended: " + ended.getSessions());
+      out.println("Unused links deleted: " + ended.getLogins());
     }
     return 0;
   }

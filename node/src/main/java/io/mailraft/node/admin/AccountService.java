@@ -8,6 +8,8 @@ import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.CreateLoginRequest;
 import io.mailraft.api.admin.CreateLoginResponse;
+import io.mailraft.api.admin.EndSessionsRequest;
+import io.mailraft.api.admin.EndSessionsResponse;
 import io.mailraft.api.admin.GetAccountRequest;
 import io.mailraft.api.admin.ImportAccountsRequest;
 import io.mailraft.api.admin.ImportAccountsResponse;
@@ -23,6 +25,7 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.WhoAmIRequest;
 import io.mailraft.api.admin.WhoAmIResponse;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.node.auth.AccountStore;
 import io.mailraft.node.auth.ConsoleSessions;
@@ -148,6 +151,31 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
           return CreateLoginResponse.newBuilder()
               .setUrl(GeneratedCredentials.url(config) + "/#login=" + token.text())
               .setUntilMillis(token.untilMillis())
+              .build();
+        });
+  }
+
+  @Override
+  public void endSessions(
+      EndSessionsRequest request, StreamObserver<EndSessionsResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          String account = request.getAccount();
+          if (request.getAll() && !account.isEmpty()) {
+            throw new IllegalArgumentException(
+                "both the account " + account + " and all sessions are given; choose one");
+          }
+          ConsoleSessions.Ended ended =
+              sessions.endAll(
+                  session ->
+                      request.getAll()
+                          || (session.getOperator()
+                              ? account.isEmpty()
+                              : AsciiCase.equal(session.getAccount(), account)));
+          return EndSessionsResponse.newBuilder()
+              .setSessions(ended.sessions())
+              .setLogins(ended.logins())
               .build();
         });
   }

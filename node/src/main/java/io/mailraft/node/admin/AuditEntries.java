@@ -8,13 +8,10 @@ import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.KeyValueStore.Change;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.control.KeyValueTable;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
@@ -25,15 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicated audit log. No call changes or deletes entries. Old entries are deleted after a year,
- * and the oldest ones of an account if it has more than {@value #PER_ACCOUNT_MAX}, so that no
- * account can displace the entries of others. Each entry is in the log of the node, too.
+ * Replicated audit log. No call changes or deletes entries; {@link AuditRetention} limits their age
+ * and number. Each entry is in the log of the node, too.
  */
 public final class AuditEntries implements AuditLog {
   private static final Logger LOG = LoggerFactory.getLogger(AuditEntries.class);
   private static final String NAMESPACE = "audit";
-  private static final Duration KEPT = Duration.ofDays(365);
-  private static final int PER_ACCOUNT_MAX = 10_000;
 
   /** Number of entries after which a node deletes old ones. */
   private static final int DELETION_INTERVAL = 200;
@@ -50,6 +44,7 @@ public final class AuditEntries implements AuditLog {
   private final InstantSource clock;
   private final String node;
   private final AtomicInteger added = new AtomicInteger();
+  private final Semaphore deleting = new Semaphore(1);
   private final Semaphore failuresWaiting = new Semaphore(FAILURES_WAITING_MAX);
 
   /**
@@ -135,7 +130,7 @@ public final class AuditEntries implements AuditLog {
           entries
               .get()
               .write(List.of(new Change(NAMESPACE, key, Optional.of(entry.toByteString()), 0)));
-      if (added.getAndIncrement() % DELETION_INTERVAL == 0) {
+      if (added.getAndIncrement() % DELETION_INTERVAL == 0 && deleting.tryAcquire()) {
         Thread.ofVirtual().name("audit-deletion").start(this::deleteOld);
       }
     } catch (QueueException | RuntimeException e) {
@@ -144,27 +139,27 @@ public final class AuditEntries implements AuditLog {
   }
 
   private void deleteOld() {
-    Map<String, Integer> counts = new HashMap<>();
+    AuditRetention<Change> retention = new AuditRetention<>(clock.millis());
     String last = "";
     List<KeyValueTable.Row> page;
     try {
       do {
         page = entries.get().list(NAMESPACE, "", last, PAGE);
-        List<Change> old = new ArrayList<>();
         for (KeyValueTable.Row row : page) {
-          AuditEntry entry = entry(row);
-          if (counts.merge(entry.getAccount(), 1, Integer::sum) > PER_ACCOUNT_MAX
-              || entry.getTimeMillis() < clock.millis() - KEPT.toMillis()) {
-            old.add(new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()));
-          }
+          retention.add(
+              entry(row), new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()));
           last = row.key();
         }
-        if (!old.isEmpty()) {
-          var _ = entries.get().write(old); // Fails if another node deletes them just now.
-        }
       } while (page.size() == PAGE);
+      List<Change> surplus = retention.surplus();
+      for (int i = 0; i < surplus.size(); i += PAGE) {
+        // Fails if another node deletes them just now.
+        var _ = entries.get().write(surplus.subList(i, Math.min(surplus.size(), i + PAGE)));
+      }
     } catch (QueueException | RuntimeException e) {
       LOG.debug("old entries of the audit log not deleted", e);
+    } finally {
+      deleting.release();
     }
   }
 

@@ -14,6 +14,7 @@ import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
 import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.CreateOrderRequest;
+import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.MessageOrder;
 import io.mailraft.api.admin.OrderMessageRequest;
 import io.mailraft.api.admin.OrderZoneRequest;
@@ -87,6 +88,8 @@ record AuditedChange(String action, String target, String settings, String reaso
                   action(order.getOrder()),
                   "message " + order.getId() + (order.getSeq() == 0 ? "" : " " + order.getSeq()),
                   order));
+      case EndSessionsRequest ended when ended.getAccount().isEmpty() ->
+          Optional.of(change(words(call.method()), ended.getAll() ? "all" : "operators", ended));
       case AddShardsRequest added ->
           Optional.of(change(words(call.method()), "up to " + added.getShards(), added));
       case SetReplicasRequest set ->

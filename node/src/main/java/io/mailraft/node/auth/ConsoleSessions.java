@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -48,6 +49,9 @@ public final class ConsoleSessions {
    * of the cluster.
    */
   private static final int SESSIONS_PER_ACCOUNT_MAX = 50;
+
+  /** Key that no token has. */
+  private static final String NO_KEY = "none";
 
   private static final int PAGE = 1000;
   private static final int TOKEN_BYTES = 32;
@@ -204,20 +208,31 @@ public final class ConsoleSessions {
   }
 
   private int count(String account) {
-    int count = 0;
+    return keys(
+            SESSIONS,
+            row -> {
+              StoredSession session = parse(StoredSession.parser(), row);
+              return session.getAccount().equals(account)
+                  && session.getUntilMillis() > clock.millis();
+            })
+        .size();
+  }
+
+  /** Returns the keys of the rows that match. */
+  private List<String> keys(String namespace, Predicate<KeyValueTable.Row> matches) {
+    List<String> keys = new ArrayList<>();
     String last = "";
     List<KeyValueTable.Row> page;
     do {
-      page = entries.get().list(SESSIONS, "", last, PAGE);
+      page = entries.get().list(namespace, "", last, PAGE);
       for (KeyValueTable.Row row : page) {
-        StoredSession session = parse(StoredSession.parser(), row);
-        if (session.getAccount().equals(account) && session.getUntilMillis() > clock.millis()) {
-          count++;
+        if (matches.test(row)) {
+          keys.add(row.key());
         }
         last = row.key();
       }
     } while (page.size() == PAGE);
-    return count;
+    return keys;
   }
 
   /** Returns the session with a token; empty if the token is unknown or the session has ended. */
@@ -226,7 +241,7 @@ public final class ConsoleSessions {
         .get()
         .get(SESSIONS, key(token))
         .map(row -> parse(StoredSession.parser(), row))
-        .filter(session -> !session.getEnded() && session.getUntilMillis() > clock.millis())
+        .filter(this::isOpen)
         .flatMap(
             session ->
                 account(session)
@@ -252,11 +267,58 @@ public final class ConsoleSessions {
    * @throws QueueException if the result is unknown after a timeout
    */
   public void end(String token) throws QueueException {
+    markEnded(key(token));
+  }
+
+  /**
+   * Result of {@link #endAll}.
+   *
+   * @param logins unused login links that were deleted
+   */
+  public record Ended(int sessions, int logins) {}
+
+  /**
+   * Ends the selected sessions, and deletes the login links that would begin such sessions.
+   *
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Ended endAll(Predicate<StoredSession> selected) throws QueueException {
+    // After a write, this replica has all links and sessions that other nodes have created before.
+    var _ = entries.get().write(List.of(new Change(LOGINS, NO_KEY, Optional.empty(), 0)));
+    // Links come first, so that a link that is used meanwhile appears as a session.
+    List<String> logins =
+        keys(
+            LOGINS,
+            row -> {
+              StoredLogin login = parse(StoredLogin.parser(), row);
+              return login.getUntilMillis() > clock.millis() && selected.test(login.getSession());
+            });
+    for (String key : logins) {
+      entries.get().delete(LOGINS, key);
+    }
+    List<String> sessions =
+        keys(
+            SESSIONS,
+            row -> {
+              StoredSession session = parse(StoredSession.parser(), row);
+              return isOpen(session) && selected.test(session);
+            });
+    for (String key : sessions) {
+      markEnded(key);
+    }
+    return new Ended(sessions.size(), logins.size());
+  }
+
+  private boolean isOpen(StoredSession session) {
+    return !session.getEnded() && session.getUntilMillis() > clock.millis();
+  }
+
+  private void markEnded(String key) throws QueueException {
     entries
         .get()
         .update(
             SESSIONS,
-            key(token),
+            key,
             value ->
                 value.map(
                     bytes ->
