@@ -91,7 +91,8 @@ final class AccessReader {
     ListenerAuth auth =
         new ListenerAuth(
             section.flag("required", accounts && !local),
-            section.flag("allowPlaintext", plaintext));
+            section.flag("allowPlaintext", plaintext),
+            section.flag("anyDomain", true));
     section.end();
     if (auth.required()
         && !auth.allowPlaintext()

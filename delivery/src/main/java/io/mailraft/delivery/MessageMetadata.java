@@ -21,6 +21,7 @@ import java.util.OptionalLong;
  * @param tls TLS version and cipher of the submission; empty if none
  * @param account account that submitted the message; empty if none
  * @param body properties of the stored body
+ * @param signing decision about DKIM signatures
  * @param signingKeys ids of the DKIM keys that were selected for this message; usually none
  * @param bornNanos {@link System#nanoTime} at which the message had the age 0
  * @param deadlineNanos {@link System#nanoTime} after which no attempt may begin; empty for no limit
@@ -40,6 +41,7 @@ public record MessageMetadata(
     String tls,
     String account,
     BodyProperties body,
+    SigningPermission signing,
     List<String> signingKeys,
     long bornNanos,
     OptionalLong deadlineNanos,
@@ -77,6 +79,7 @@ public record MessageMetadata(
         tls,
         "",
         BodyProperties.UNKNOWN,
+        SigningPermission.NONE,
         List.of(),
         bornNanos,
         OptionalLong.empty(),
@@ -103,6 +106,7 @@ public record MessageMetadata(
         tls,
         account,
         body,
+        signing,
         keys,
         bornNanos,
         deadlineNanos,

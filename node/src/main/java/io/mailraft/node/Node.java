@@ -248,8 +248,15 @@ final class Node implements AutoCloseable {
     this.secrets = new SecretStore(secretsKey, agreement, queue::entries);
     this.dkimKeys = new DkimKeys(secretsKey, agreement, queue::entries, clock);
     this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue::entries, clock);
+    this.forwardedSenders =
+        new SrsSenders(() -> queue.assignment().map(NodeAssignment::settings), secrets, clock);
     DkimKeySelector signingKeys =
-        new DkimKeySelector(dkimKeys, providedKeys, this::dkimProvider, config.node().id());
+        new DkimKeySelector(
+            dkimKeys,
+            providedKeys,
+            this::dkimProvider,
+            claim -> forwardedSenders.isForwarded(claim.message().sender(), claim.zone()),
+            config.node().id());
     queue.entries().onChange(signingKeys);
     QueueDeliveryAdapter adapter = new QueueDeliveryAdapter(queue, replies);
     this.suppressionList = new SuppressionList(queue::entries, clock);
@@ -267,8 +274,7 @@ final class Node implements AutoCloseable {
     this.returnPaths =
         new SignedReturnPaths(
             () -> queue.assignment().map(NodeAssignment::settings), secrets, clock);
-    this.forwardedSenders =
-        new SrsSenders(() -> queue.assignment().map(NodeAssignment::settings), secrets, clock);
+
     DeliveryProbes probes = new DeliveryProbes(automaticSuppression);
     this.delivery =
         new DeliveryEngine(
@@ -338,12 +344,16 @@ final class Node implements AutoCloseable {
             webhookControl,
             domainMonitor,
             this::noticesWithoutWebhooks,
-            new TestMessages(
-                config, uploads, this::router, () -> hooks().acquire(), access.hook(), clock),
+            new TestMessages(config, uploads, this::router, () -> hooks().acquire(), access, clock),
             InstantSource.system());
     this.notificationSender =
         new NotificationSender(
-            queue, config, submission -> router().route(submission), clock, metrics);
+            queue,
+            config,
+            submission -> router().route(submission),
+            forwardedSenders::isForwarded,
+            clock,
+            metrics);
     ReportRecorder reports = new ReportRecorder(queue, replies, automaticSuppression);
     HeapBudget heap = HeapBudget.ofHeap();
     Spool spool =

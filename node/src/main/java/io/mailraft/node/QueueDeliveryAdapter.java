@@ -19,6 +19,7 @@ import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.node.log.MessageLog;
+import io.mailraft.node.submission.SigningDecision;
 import io.mailraft.queue.ClaimedDelivery;
 import io.mailraft.queue.MessageContent;
 import io.mailraft.queue.MessageId;
@@ -131,6 +132,7 @@ final class QueueDeliveryAdapter implements MessageContentReader, OutcomeSink {
         envelope.getTls(),
         MessageOwner.userName(envelope),
         body,
+        SigningDecision.stored(envelope),
         envelope.getDkim().getKeysList().stream()
             .map(DkimKey::getId)
             .filter(id -> !id.isEmpty())

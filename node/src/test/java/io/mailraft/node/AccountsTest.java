@@ -180,10 +180,10 @@ class AccountsTest extends SendApiCase {
     try (Smtp smtp = new Smtp()) {
       assertThat(smtp.logIn("ann", "wrong")).startsWith("535 5.7.8 ");
       assertThat(smtp.logIn("ann", key.getSecret())).startsWith("235 ");
-      assertThat(smtp.ask("MAIL FROM:<ann@shop.example>")).startsWith("250 ");
-      assertThat(smtp.content("From: ann@shop.example")).startsWith("250 ");
+      assertThat(smtp.ask("MAIL FROM:<ann@one.example>")).startsWith("250 ");
+      assertThat(smtp.content("From: ann@one.example")).startsWith("250 ");
       removeKey("ann", key);
-      assertThat(smtp.ask("MAIL FROM:<ann@shop.example>")).startsWith("421 4.7.0 ");
+      assertThat(smtp.ask("MAIL FROM:<ann@one.example>")).startsWith("421 4.7.0 ");
     }
     assertThat(status(MESSAGES, ways.get(2))).isEqualTo(401);
     assertThat(status(MESSAGES, ways.get(0))).isEqualTo(200);
@@ -254,7 +254,7 @@ class AccountsTest extends SendApiCase {
       assertThat(smtp.content("From: \"Shop\" <a@shop.example>")).startsWith("250 ");
     }
 
-    add(account("helpdesk").addDomains("shop.example"), Role.OPERATE);
+    add(account("helpdesk").addDomains("shop.example"), Role.SEND, Role.OPERATE);
     HttpResponse<String> test =
         request(
             "POST",
@@ -265,7 +265,7 @@ class AccountsTest extends SendApiCase {
     assertThat(test.statusCode()).as(test.body()).isEqualTo(403);
 
     add(account("zoned").addZones("other"), Role.SEND);
-    assertThat(submit("a@shop.example", basic("zoned", PASSWORD)).body())
+    assertThat(submit("a@one.example", basic("zoned", PASSWORD)).body())
         .contains("cannot use the zone default");
     add(account("remote").addNetworks("192.0.2.0/24"), Role.SEND);
     assertThat(status(MESSAGES, basic("remote", PASSWORD))).isEqualTo(403);
@@ -275,11 +275,11 @@ class AccountsTest extends SendApiCase {
         .contains("HTTP Bearer ", "/v1/admin/status")
         .doesNotContain("SMTP", "/v1/messages");
     assertThat(status(MESSAGES, basic("reader", PASSWORD))).isEqualTo(200);
-    assertThat(submit("a@shop.example", basic("reader", PASSWORD)).statusCode()).isEqualTo(403);
+    assertThat(submit("a@one.example", basic("reader", PASSWORD)).statusCode()).isEqualTo(403);
     try (Smtp smtp = new Smtp()) {
       assertThat(smtp.logIn("remote", PASSWORD)).startsWith("535 5.7.1 ");
       assertThat(smtp.logIn("reader", PASSWORD)).startsWith("235 ");
-      assertThat(smtp.ask("MAIL FROM:<a@shop.example>")).startsWith("550 5.7.1 ");
+      assertThat(smtp.ask("MAIL FROM:<a@one.example>")).startsWith("550 5.7.1 ");
     }
   }
 

@@ -123,7 +123,7 @@ public final class SigningContentConverter implements ContentConverter {
     }
     if (!converts) {
       Form form = new Form(id, original, body.hash(), Optional.empty());
-      return new Plan(form, stored, selector.select(form.header(), claim));
+      return new Plan(form, stored, selector.select(claim));
     }
     converted.increment();
     BodyLimits limits = new BodyLimits(eightBitMime, isForeign);
@@ -132,7 +132,7 @@ public final class SigningContentConverter implements ContentConverter {
         new ConvertedBody(stored, SevenBitConverter.begin(original, limits, header), work, claim);
     Form form =
         new Form(id, HeaderFields.parse(header.toByteArray()), body.hash(), Optional.of(limits));
-    return new Plan(form, convertedBody, selector.select(form.header(), claim));
+    return new Plan(form, convertedBody, selector.select(claim));
   }
 
   private static byte[] withAdded(Claim claim, byte[] header) {

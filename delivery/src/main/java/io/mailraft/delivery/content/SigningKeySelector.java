@@ -2,7 +2,6 @@ package io.mailraft.delivery.content;
 
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.delivery.mime.HeaderFields;
 import java.io.IOException;
 import java.util.List;
 
@@ -10,7 +9,7 @@ import java.util.List;
 @FunctionalInterface
 public interface SigningKeySelector {
   /** Signs nothing. */
-  SigningKeySelector NONE = (header, claim) -> new Selection(List.of(), "no keys");
+  SigningKeySelector NONE = claim -> new Selection(List.of(), "no keys");
 
   /**
    * Keys for a message.
@@ -27,10 +26,9 @@ public interface SigningKeySelector {
   /**
    * Returns the keys for a message. May block for disk I/O.
    *
-   * @param header header section as it is sent
    * @throws io.mailraft.delivery.UnsendableContentException if the message must not be sent without
    *     a signature
    * @throws IOException if the keys cannot be read now
    */
-  Selection select(HeaderFields header, Claim claim) throws IOException;
+  Selection select(Claim claim) throws IOException;
 }

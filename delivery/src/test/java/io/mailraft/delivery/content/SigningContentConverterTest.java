@@ -9,6 +9,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
+import io.mailraft.delivery.SigningPermission;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dkim.SigningKey;
@@ -48,9 +49,7 @@ class SigningContentConverterTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final ContentConverter converter =
       new SigningContentConverter(
-          (header, claim) -> new SigningKeySelector.Selection(keys, ""),
-          InstantSource.system(),
-          registry);
+          claim -> new SigningKeySelector.Selection(keys, ""), InstantSource.system(), registry);
 
   @BeforeAll
   static void generate() throws Exception {
@@ -89,6 +88,7 @@ class SigningContentConverterTest {
             "",
             "",
             body,
+            SigningPermission.NONE,
             List.of(),
             0,
             OptionalLong.empty(),
@@ -219,7 +219,7 @@ class SigningContentConverterTest {
     AtomicInteger time = new AtomicInteger();
     ContentConverter counting =
         new SigningContentConverter(
-            (header, claim) -> {
+            claim -> {
               selections.incrementAndGet();
               return new SigningKeySelector.Selection(keys, "");
             },

@@ -11,7 +11,6 @@ import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigException;
 import io.mailraft.config.SmtpConfig;
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
@@ -26,6 +25,7 @@ import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.node.submission.IncomingMessage;
 import io.mailraft.node.submission.InvalidContentException;
 import io.mailraft.node.submission.RecipientAddress;
+import io.mailraft.node.submission.SenderRights;
 import io.mailraft.node.submission.SubmissionContext;
 import io.mailraft.node.submission.SubmissionOptions;
 import io.mailraft.queue.QueueException;
@@ -174,7 +174,7 @@ public final class RewritingRpc {
                   request.getAccount(),
                   "",
                   true,
-                  AccountLimits.NONE),
+                  SenderRights.UNLIMITED),
               new ClientEnvelope(request.getSender(), recipients, true, true),
               HookDecision.NONE);
     }

@@ -9,16 +9,27 @@ import java.util.Set;
 /**
  * Limits on the use of an account. An empty list allows everything.
  *
- * @param domains domains that senders can have, in MAIL FROM and in the From field
+ * @param domains domains that senders can have, in MAIL FROM and in the From field; an empty list
+ *     allows those that are not reserved for other accounts
+ * @param anyDomain whether senders can have all domains, also those of other accounts
  * @param zones zones that messages can use
  * @param networks networks of the clients that can use the account
  * @param untilMillis Unix time at which the account or its API key expires, in milliseconds; 0:
  *     never
  */
 public record AccountLimits(
-    List<DomainPattern> domains, Set<String> zones, List<Cidr> networks, long untilMillis) {
-  /** No limits. */
-  public static final AccountLimits NONE = new AccountLimits(List.of(), Set.of(), List.of(), 0);
+    List<DomainPattern> domains,
+    boolean anyDomain,
+    Set<String> zones,
+    List<Cidr> networks,
+    long untilMillis) {
+  /** No limits of the account itself. Domains of other accounts stay reserved. */
+  public static final AccountLimits NONE =
+      new AccountLimits(List.of(), false, Set.of(), List.of(), 0);
+
+  /** No limits, and the right to use the domains of other accounts. */
+  public static final AccountLimits ANY_DOMAIN =
+      new AccountLimits(List.of(), true, Set.of(), List.of(), 0);
 
   public AccountLimits {
     domains = List.copyOf(domains);
@@ -27,12 +38,12 @@ public record AccountLimits(
   }
 
   /**
-   * Returns whether a sender can have this domain.
+   * Returns whether the account has this domain.
    *
    * @param domain in the form of {@link io.mailraft.config.DomainName}, or an address literal
    */
-  public boolean allowsDomain(String domain) {
-    return domains.isEmpty() || domains.stream().anyMatch(pattern -> pattern.matches(domain));
+  public boolean namesDomain(String domain) {
+    return domains.stream().anyMatch(pattern -> pattern.matches(domain));
   }
 
   /** Returns whether messages can use a zone. */

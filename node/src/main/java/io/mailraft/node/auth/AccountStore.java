@@ -255,6 +255,7 @@ public final class AccountStore {
         AccountInfo.newBuilder()
             .addAllRoles(roles(requested.getRolesList()))
             .setTrustRouting(requested.getTrustRouting())
+            .setAnyDomain(requested.getAnyDomain())
             .setUntilMillis(until(requested.getUntilMillis()));
     if (checked.getRolesCount() == 0) {
       throw invalid("the account has no role; expected send, read, operate or admin");

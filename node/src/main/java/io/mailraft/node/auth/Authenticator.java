@@ -150,6 +150,11 @@ public final class Authenticator implements AutoCloseable {
     return users.isPresent() || hasHook() || cluster.count() > 0;
   }
 
+  /** Returns the domains that accounts have; empty before the accounts have been read. */
+  public Optional<ReservedDomains> reservedDomains() {
+    return cluster.reservedDomains();
+  }
+
   private boolean hasHook() {
     return hook.isPresent() || plugins.exist();
   }

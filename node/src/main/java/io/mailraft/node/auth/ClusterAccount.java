@@ -51,6 +51,7 @@ record ClusterAccount(
     AccountLimits limits =
         new AccountLimits(
             info.getDomainsList().stream().map(DomainPattern::parse).toList(),
+            info.getAnyDomain(),
             Set.copyOf(new HashSet<>(info.getZonesList())),
             info.getNetworksList().stream().map(Cidr::parse).toList(),
             info.getUntilMillis());
@@ -127,7 +128,8 @@ record ClusterAccount(
             .filter(millis -> millis != 0)
             .min(Long::compare)
             .orElse(0L);
-    return new AccountLimits(limits.domains(), limits.zones(), limits.networks(), untilMillis);
+    return new AccountLimits(
+        limits.domains(), limits.anyDomain(), limits.zones(), limits.networks(), untilMillis);
   }
 
   /** Returns the credential of an account after a login with an API key. */

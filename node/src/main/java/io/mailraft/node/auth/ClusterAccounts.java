@@ -19,6 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,7 +56,8 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   private record Accounts(
       Map<String, ClusterAccount> byName,
       Map<String, ClusterAccount> byKey,
-      List<PasswordHash> hashes) {
+      List<PasswordHash> hashes,
+      ReservedDomains reserved) {
 
     static Accounts of(Map<String, ClusterAccount> byName) {
       Map<String, ClusterAccount> byKey = new HashMap<>();
@@ -68,7 +70,11 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
           byName.values().stream()
               .flatMap(account -> account.hash().stream())
               .sorted(Comparator.comparingLong(PasswordHash::cost))
-              .toList());
+              .toList(),
+          new ReservedDomains(
+              byName.values().stream()
+                  .flatMap(account -> account.account().limits().domains().stream())
+                  .collect(Collectors.toSet())));
     }
   }
 
@@ -183,6 +189,11 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   /** Returns whether the accounts have been read. Before, nobody can be authenticated. */
   boolean isReady() {
     return current.isPresent();
+  }
+
+  /** Returns the domains that accounts have; empty before the accounts have been read. */
+  Optional<ReservedDomains> reservedDomains() {
+    return current.map(Accounts::reserved);
   }
 
   /** Returns the number of accounts. */

@@ -256,7 +256,7 @@ public final class ConsoleSessions {
                 session.getAccount(),
                 true,
                 EnumSet.allOf(AccessRight.class),
-                AccountLimits.NONE,
+                AccountLimits.ANY_DOMAIN,
                 ""))
         : authenticator.find(session.getAccount(), session.getCredential());
   }

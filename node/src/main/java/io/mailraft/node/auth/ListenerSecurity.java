@@ -17,4 +17,11 @@ public record ListenerSecurity(
   /** A listener without authentication, TLS and hook. */
   public static final ListenerSecurity NONE =
       new ListenerSecurity(Optional.empty(), Optional.empty(), Optional.empty());
+
+  /** Returns the domains that accounts have; empty before the accounts have been read. */
+  public Optional<ReservedDomains> reservedDomains() {
+    return authenticator.isPresent()
+        ? authenticator.get().reservedDomains()
+        : Optional.of(ReservedDomains.NONE);
+  }
 }

@@ -1,35 +1,32 @@
 package io.mailraft.node.dkim;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.api.secrets.DkimKeyState;
 import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.SigningPermission;
+import io.mailraft.delivery.SigningPermission.Scope;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.UnsendableContentException;
 import io.mailraft.delivery.content.SigningKeySelector;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.delivery.mime.HeaderFields;
-import io.mailraft.node.mime.FromDomain;
 import io.mailraft.queue.control.KeyValueTable;
-import io.mailraft.router.EmailAddresses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Selector of the keys of a message: those that the operator's application has named for it, or
- * else those of the domain in its From field. Subdomains use the keys of their parent if they have
- * none, which DMARC accepts (RFC 7489 3.1.1). Without a From field, the domain of the envelope
- * sender counts.
+ * Selector of the keys of a message: those that hooks have named for it, or else those of its
+ * domain. Subdomains use the keys of their parent if they have none, which DMARC accepts (RFC 7489
+ * 3.1.1). The {@link SigningPermission} of the message names the domain and limits all keys. The
+ * content is never consulted, because strangers can write it (I12).
  *
  * <p>Keys are read on demand. The caches are small compared with a million domains. Thread-safe.
  */
@@ -37,10 +34,12 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
   private static final Logger LOG = LoggerFactory.getLogger(DkimKeySelector.class);
   private static final int DOMAINS_MAX = 20_000;
   private static final int PROVIDED_MAX = 10_000;
+  private static final String FORWARDED = "forwarded mail (SRS) is not signed for its From domain";
 
   private final DkimKeys keys;
   private final ProvidedKeys provided;
   private final Supplier<Optional<String>> secondDomain;
+  private final Predicate<Claim> isForwarded;
   private final String node;
   private final Cache<String, DomainKeys> byDomain =
       Caffeine.newBuilder().maximumSize(DOMAINS_MAX).build();
@@ -66,10 +65,16 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
    * Creates a selector.
    *
    * @param secondDomain returns the domain whose keys sign all messages in addition
+   * @param isForwarded returns whether a delivery is forwarded mail
    * @param node name of this node
    */
   public DkimKeySelector(
-      DkimKeys keys, ProvidedKeys provided, Supplier<Optional<String>> secondDomain, String node) {
+      DkimKeys keys,
+      ProvidedKeys provided,
+      Supplier<Optional<String>> secondDomain,
+      Predicate<Claim> isForwarded,
+      String node) {
+    this.isForwarded = isForwarded;
     this.node = node;
     this.keys = keys;
     this.provided = provided;
@@ -77,32 +82,38 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
   }
 
   @Override
-  public Selection select(HeaderFields header, Claim claim) throws IOException {
-    Optional<String> domain =
-        header
-            .value("from")
-            .flatMap(value -> FromDomain.of(new String(value.getBytes(ISO_8859_1), UTF_8)))
-            .or(() -> EmailAddresses.domainOf(claim.message().sender()))
-            .filter(found -> !found.startsWith("["));
+  public Selection select(Claim claim) throws IOException {
+    SigningPermission permission = claim.message().signing();
+    if (permission.scope() == Scope.NEVER) {
+      return new Selection(List.of(), permission.reason());
+    }
+    boolean forwarded = permission.scope() != Scope.ALWAYS && isForwarded.test(claim);
+    if (forwarded && permission.ambiguous()) {
+      return new Selection(List.of(), FORWARDED);
+    }
+    boolean signsForDomain = !forwarded && permission.scope() != Scope.OTHER_DOMAINS;
     try {
-      List<SigningKey> selected = new ArrayList<>(2);
-      for (String id : claim.message().signingKeys()) {
-        int slash = id.indexOf('/');
-        if (slash < 0) {
-          provided(id).ifPresent(selected::add);
-        } else {
-          selected.add(stored(id.substring(0, slash), id.substring(slash + 1)));
-        }
+      List<SigningKey> selected = selectedByHooks(claim);
+      selected.removeIf(key -> forwarded && mayBeAligned(key.domain(), permission.domain()));
+      if (selected.isEmpty() && signsForDomain) {
+        selected.addAll(closest(permission));
       }
-      if (selected.isEmpty() && domain.isPresent()) {
-        selected.addAll(aligned(domain.get()));
-      }
-      Optional<String> second = secondDomain.get();
+      // An aligned signature of the provider would replace the one that the message must not get.
+      boolean allowsAligned =
+          permission.scope() == Scope.ALWAYS
+              || (signsForDomain && permission.reservedParent().isEmpty());
+      Optional<String> second =
+          secondDomain
+              .get()
+              .filter(domain -> allowsAligned || !mayBeAligned(domain, permission.domain()));
       if (second.isPresent()
           && selected.stream().noneMatch(key -> key.domain().equals(second.get()))) {
         selected.addAll(of(second.get()).signing());
       }
-      return new Selection(selected, selected.isEmpty() ? unsignedReason(domain) : "");
+      if (!selected.isEmpty()) {
+        return new Selection(selected, "");
+      }
+      return new Selection(selected, forwarded ? FORWARDED : unsignedReason(permission));
     } catch (IOException e) {
       // Receivers would reject the message for good if it arrived without the signature.
       LOG.error("message deferred, DKIM key unusable id={}: {}", claim.messageId(), e.getMessage());
@@ -111,17 +122,51 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
     }
   }
 
-  /** Returns the signing keys of a domain, or else of its closest parent that has some. */
-  private List<SigningKey> aligned(String domain) throws IOException {
-    String name = domain;
-    while (true) {
-      List<SigningKey> found = of(name).signing();
-      Optional<String> parent = DkimKeys.parent(name);
-      if (!found.isEmpty() || parent.isEmpty()) {
+  private List<SigningKey> selectedByHooks(Claim claim) throws IOException {
+    List<SigningKey> selected = new ArrayList<>(2);
+    for (String id : claim.message().signingKeys()) {
+      int slash = id.indexOf('/');
+      if (slash < 0) {
+        provided(id).ifPresent(selected::add);
+      } else {
+        selected.add(stored(id.substring(0, slash), id.substring(slash + 1)));
+      }
+    }
+    return selected;
+  }
+
+  /**
+   * Returns whether DMARC can accept a signature of one domain for the other (RFC 7489 3.1.1).
+   * Without the list of public suffixes, all domains with the same last two labels count.
+   */
+  private static boolean mayBeAligned(String first, String second) {
+    return lastTwoLabels(first).equals(lastTwoLabels(second));
+  }
+
+  private static String lastTwoLabels(String domain) {
+    return domain.substring(domain.lastIndexOf('.', domain.lastIndexOf('.') - 1) + 1);
+  }
+
+  /** Returns the domain of a message, and its parents below the reserved one. */
+  private static List<String> keyDomains(SigningPermission permission) {
+    List<String> domains = new ArrayList<>(2);
+    Optional<String> name = Optional.of(permission.domain()).filter(domain -> !domain.isEmpty());
+    while (name.isPresent() && !name.get().equals(permission.reservedParent())) {
+      domains.add(name.get());
+      name = DkimKeys.parent(name.get());
+    }
+    return domains;
+  }
+
+  /** Returns the signing keys of the domain, or else of its closest parent that has some. */
+  private List<SigningKey> closest(SigningPermission permission) throws IOException {
+    for (String domain : keyDomains(permission)) {
+      List<SigningKey> found = of(domain).signing();
+      if (!found.isEmpty()) {
         return found;
       }
-      name = parent.get();
     }
+    return List.of();
   }
 
   /** Returns the key of a domain that a hook has selected. */
@@ -136,16 +181,22 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
                         .formatted(domain, selector)));
   }
 
-  private String unsignedReason(Optional<String> domain) throws IOException {
-    if (domain.isEmpty()) {
+  private String unsignedReason(SigningPermission permission) throws IOException {
+    if (permission.scope() == Scope.OTHER_DOMAINS) {
+      return permission.reason();
+    }
+    if (permission.domain().isEmpty()) {
       return "no sender domain";
     }
-    for (Optional<String> name = domain; name.isPresent(); name = DkimKeys.parent(name.get())) {
-      if (of(name.get()).isWaiting()) {
-        return "the key for " + name.get() + " waits for its DNS record";
+    for (String domain : keyDomains(permission)) {
+      if (of(domain).isWaiting()) {
+        return "the key for " + domain + " waits for its DNS record";
       }
     }
-    return "no key for " + domain.get();
+    String missing = "no key for " + permission.domain();
+    return permission.reservedParent().isEmpty()
+        ? missing
+        : missing + ", and " + permission.reservedParent() + " is reserved for other accounts";
   }
 
   private DomainKeys of(String domain) throws IOException {

@@ -1,5 +1,6 @@
 package io.mailraft.node.hook;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.delivery.Claim;
 import io.mailraft.node.mime.HeaderFields;
 import io.mailraft.plugin.Decision;
@@ -88,6 +89,10 @@ final class AttemptView implements DeliveryAttempt {
 
   @Override
   public void addHeaders(Map<String, String> fields) {
+    if (fields.keySet().stream().anyMatch(name -> AsciiCase.equal(name, "from"))) {
+      throw new IllegalArgumentException(
+          "cannot add a From field to an attempt; change the field at the event headers");
+    }
     fields.forEach(headers::add);
   }
 

@@ -84,7 +84,7 @@ public final class HttpApi implements AutoCloseable {
             clock,
             budget,
             hooks,
-            access.hook(),
+            access,
             new HttpAcceptMetrics(metrics));
     calls =
         new BlockingCalls(

@@ -27,8 +27,10 @@ public final class FromDomain {
       while (end < text.length() && "<>,;:@".indexOf(text.charAt(end)) < 0) {
         end++;
       }
-      int last = end > at + 1 && text.charAt(end - 1) == '.' ? end - 1 : end;
-      domains.add(EmailAddresses.domain(text.substring(at + 1, last)).orElse(""));
+      // A blank inside makes the domain invalid, because programs disagree on where it ends.
+      String domain = text.substring(at + 1, end).strip();
+      int last = domain.endsWith(".") ? domain.length() - 1 : domain.length();
+      domains.add(EmailAddresses.domain(domain.substring(0, last)).orElse(""));
     }
     // The signature depends on this domain.
     of(value).filter(domain -> !domains.contains(domain)).ifPresent(domains::add);
@@ -38,7 +40,7 @@ public final class FromDomain {
     return domains;
   }
 
-  /** Removes quoted strings, comments and blanks. */
+  /** Replaces quoted strings, comments and all kinds of white space by blanks. */
   private static String withoutQuotes(String value) {
     StringBuilder text = new StringBuilder();
     boolean quoted = false;
@@ -49,12 +51,14 @@ public final class FromDomain {
         i++;
       } else if (c == '"' && comments == 0) {
         quoted = !quoted;
+        text.append(' ');
       } else if (c == '(' && !quoted) {
         comments++;
+        text.append(' ');
       } else if (c == ')' && comments > 0) {
         comments--;
-      } else if (!quoted && comments == 0 && !Character.isWhitespace(c)) {
-        text.append(c);
+      } else if (!quoted && comments == 0) {
+        text.append(Character.isWhitespace(c) ? ' ' : c);
       }
     }
     // Programs disagree on what an open quote or comment contains, so it counts as invalid.

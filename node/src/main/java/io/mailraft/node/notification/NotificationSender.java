@@ -8,7 +8,8 @@ import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.LogConfig;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.SmtpConfig;
-import io.mailraft.node.auth.AccountLimits;
+import io.mailraft.delivery.SigningPermission;
+import io.mailraft.delivery.SigningPermission.Scope;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
 import io.mailraft.node.submission.ClientEnvelope;
@@ -18,6 +19,8 @@ import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.node.submission.IncomingMessage;
 import io.mailraft.node.submission.InvalidContentException;
 import io.mailraft.node.submission.RecipientAddress;
+import io.mailraft.node.submission.SenderRights;
+import io.mailraft.node.submission.SigningDecision;
 import io.mailraft.node.submission.SubmissionContext;
 import io.mailraft.node.submission.SubmissionOptions;
 import io.mailraft.node.submission.ZoneChooser;
@@ -45,6 +48,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +74,7 @@ public final class NotificationSender implements AutoCloseable {
   private final Notifications notifications;
   private final MailraftConfig config;
   private final ZoneChooser zones;
+  private final BiPredicate<String, String> isForwarded;
   private final InstantSource clock;
   private final Map<NotificationKind, Counter> counters = new EnumMap<>(NotificationKind.class);
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
@@ -83,11 +88,13 @@ public final class NotificationSender implements AutoCloseable {
 
   /**
    * @param zones selects the zone of each notification
+   * @param isForwarded returns whether mail of a sender in a zone is forwarded mail
    */
   public NotificationSender(
       Queue queue,
       MailraftConfig config,
       ZoneChooser zones,
+      BiPredicate<String, String> isForwarded,
       InstantSource clock,
       MeterRegistry metrics) {
     for (NotificationKind kind :
@@ -103,6 +110,7 @@ public final class NotificationSender implements AutoCloseable {
     this.notifications = queue.notifications();
     this.config = config;
     this.zones = zones;
+    this.isForwarded = isForwarded;
     this.clock = clock;
     this.thread = Thread.ofVirtual().name("notifications").unstarted(this::run);
   }
@@ -207,6 +215,8 @@ public final class NotificationSender implements AutoCloseable {
             .orElseThrow(() -> new QueueException(Reason.NO_MAJORITY, "no cluster document yet"))
             .settings();
     NotificationKind kind = notification.ref().getKind();
+    NotificationIdentity identity =
+        NotificationIdentity.of(document.notifications(), config.smtp().getFirst());
     SubmissionContext context =
         new SubmissionContext(
             LISTENER,
@@ -214,12 +224,12 @@ public final class NotificationSender implements AutoCloseable {
             true,
             false,
             config.node().id(),
-            new NotificationUploads(notifications, notification),
+            new NotificationUploads(
+                notifications, notification, unsignedReason(notification, envelope, identity)),
             zones,
             clock,
             heap);
-    NotificationIdentity identity =
-        NotificationIdentity.of(document.notifications(), config.smtp().getFirst());
+
     try (HeapReservation share = heap.share(LISTENER);
         IncomingMessage message =
             new IncomingMessage(context, identity.host(), SubmissionOptions.NONE, share)) {
@@ -250,7 +260,7 @@ public final class NotificationSender implements AutoCloseable {
                       envelope.getUser(),
                       "",
                       false,
-                      AccountLimits.NONE),
+                      SenderRights.UNLIMITED),
                   new ClientEnvelope(
                       "",
                       List.of(new RecipientAddress(envelope.getSender(), domain.get())),
@@ -267,6 +277,34 @@ public final class NotificationSender implements AutoCloseable {
           .addKeyValue("deliveries", notification.seqs().size())
           .log("notified");
     }
+  }
+
+  /**
+   * Returns why a notification must not be signed; empty if it may be. A notification repeats text
+   * of its message, and goes to an address that the author of the message has chosen (I12).
+   */
+  private Optional<String> unsignedReason(
+      OpenNotification notification, Envelope original, NotificationIdentity identity) {
+    SigningPermission permission = SigningDecision.stored(original);
+    boolean forwarded =
+        permission.scope() != Scope.ALWAYS
+            && notifications
+                .delivery(notification, notification.seqs().getFirst())
+                .map(row -> isForwarded.test(original.getSender(), row.getZone()))
+                .orElse(true);
+    if (forwarded || permission.scope() == Scope.NEVER) {
+      return Optional.of("the notification is about forwarded mail, or mail that is never signed");
+    }
+    String own = "." + EmailAddresses.domainOf(identity.address()).orElse("");
+    String domain = "." + permission.domain();
+    boolean sharesKeys =
+        permission.scope() != Scope.OTHER_DOMAINS
+            && permission.reservedParent().isEmpty()
+            && domain.lastIndexOf('.') > 0
+            && (own.endsWith(domain) || domain.endsWith(own));
+    return original.getReturned().equals("FULL") && !sharesKeys
+        ? Optional.of("the notification returns the body of a message of another domain")
+        : Optional.empty();
   }
 
   private static String about(NotificationKind kind) {

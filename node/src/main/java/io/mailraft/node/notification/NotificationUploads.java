@@ -3,6 +3,7 @@ package io.mailraft.node.notification;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.NotificationSettings;
+import io.mailraft.node.submission.SigningDecision;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.MessageSubmission;
 import io.mailraft.queue.Notifications;
@@ -23,8 +24,14 @@ import java.util.Set;
 final class NotificationUploads implements MessageSubmission {
   private final Notifications notifications;
   private final OpenNotification notification;
+  private final Optional<String> unsigned;
 
-  NotificationUploads(Notifications notifications, OpenNotification notification) {
+  /**
+   * @param unsigned why the notification must not be signed; empty if it may be
+   */
+  NotificationUploads(
+      Notifications notifications, OpenNotification notification, Optional<String> unsigned) {
+    this.unsigned = unsigned;
     this.notifications = notifications;
     this.notification = notification;
   }
@@ -55,8 +62,9 @@ final class NotificationUploads implements MessageSubmission {
 
       @Override
       public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
-        return upload.commit(
-            envelope.toBuilder().setNotification(notification.ref()).build(), recipients);
+        Envelope.Builder stored = envelope.toBuilder().setNotification(notification.ref());
+        unsigned.map(SigningDecision::never).ifPresent(stored::setSigning);
+        return upload.commit(stored.build(), recipients);
       }
 
       @Override

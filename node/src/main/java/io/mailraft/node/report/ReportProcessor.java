@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.api.log.Signing;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ReportSettings;
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.node.srs.SrsSenders;
+import io.mailraft.node.submission.SigningDecision;
 import io.mailraft.queue.ListedDelivery;
 import io.mailraft.queue.MessageHistory;
 import io.mailraft.queue.MessageId;
@@ -38,6 +40,10 @@ import org.slf4j.LoggerFactory;
 public final class ReportProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(ReportProcessor.class);
   private static final String NEVER = "NEVER";
+
+  /** Anybody can send mail to the listener, with any From field (I12). */
+  private static final Signing UNSIGNED =
+      SigningDecision.never("mail of the listener for reports is never signed");
 
   private final Supplier<Optional<ReportSettings>> settings;
   private final SignedReturnPaths returnPaths;
@@ -185,7 +191,7 @@ public final class ReportProcessor {
             .decide(domain)
             .zone();
     return upload.commit(
-        envelope.toBuilder().setSender("").build(),
+        envelope.toBuilder().setSender("").setSigning(UNSIGNED).build(),
         List.of(
             Recipient.newBuilder()
                 .setSeq(1)

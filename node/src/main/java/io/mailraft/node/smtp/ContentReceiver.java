@@ -106,6 +106,8 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
             case TOO_LARGE -> Reply.TOO_LARGE;
             case HEADER_TOO_LARGE -> Reply.HEADER_TOO_LARGE;
             case MAIL_LOOP -> Reply.MAIL_LOOP;
+            case SEVERAL_FROM_FIELDS ->
+                Reply.of(550, "5.7.1", "The message has more than one From field");
             case INVALID_TAGS -> Reply.of(554, "5.6.0", String.valueOf(e.getMessage()));
           });
     } catch (HookException e) {

@@ -1,7 +1,5 @@
 package io.mailraft.node.smtp;
 
-import io.mailraft.config.AccessRight;
-import io.mailraft.node.auth.Account;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
@@ -11,7 +9,6 @@ import io.mailraft.node.submission.ClientInfo;
 import io.mailraft.node.submission.SenderCheck;
 import io.mailraft.node.submission.SubmissionContext;
 import io.mailraft.queue.QueueException;
-import java.net.InetAddress;
 import java.util.Optional;
 
 /** MAIL: starts a transaction. */
@@ -72,14 +69,22 @@ final class MailCommand extends SmtpCommand {
   }
 
   private static void begin(SmtpSession session, String sender, MailParameters parameters) {
-    Optional<String> problem =
-        session.account().flatMap(account -> problem(account, session.client(), sender));
-    if (problem.isPresent()) {
-      refuse(session, sender, parameters, Reply.of(550, "5.7.1", problem.get()));
+    // After XCLIENT, no login has checked the address.
+    if (session
+        .account()
+        .filter(known -> !known.limits().allowsClient(session.client()))
+        .isPresent()) {
+      refuse(
+          session,
+          sender,
+          parameters,
+          Reply.of(550, "5.7.1", "The account cannot be used from your address"));
       return;
     }
     try {
-      session.listenerContext().context().checkAccount(session.clientInfo(parameters.smtpUtf8()));
+      ClientInfo client = session.clientInfo(parameters.smtpUtf8());
+      SenderCheck.checkSender(client.rights(), sender);
+      session.listenerContext().context().checkAccount(client);
     } catch (QueueException e) {
       refuse(session, sender, parameters, Reply.of(e));
       return;
@@ -91,9 +96,7 @@ final class MailCommand extends SmtpCommand {
       refuse(session, sender, parameters, Reply.of(e.code(), e.enhanced(), e.text()));
       return;
     }
-    session.begin(
-        new MailTransaction(
-            decision.sender().orElse(sender), parameters, decision, session.heap()));
+    session.begin(new MailTransaction(sender, parameters, decision, session.heap()));
     session.reply(Reply.SENDER_OK);
   }
 
@@ -116,17 +119,6 @@ final class MailCommand extends SmtpCommand {
       return hooks.sender(
           client.forHooks(context.listener()), decision.sender().orElse(sender), decision);
     }
-  }
-
-  /** Returns why an account cannot send this message; empty if it can. */
-  private static Optional<String> problem(Account account, InetAddress client, String sender) {
-    if (!account.has(AccessRight.SEND)) {
-      return Optional.of("The account does not have the right to send mail");
-    }
-    // After XCLIENT, no login has checked the address.
-    return account.limits().allowsClient(client)
-        ? SenderCheck.problem(account.limits(), sender)
-        : Optional.of("The account cannot be used from your address");
   }
 
   private static void refuse(

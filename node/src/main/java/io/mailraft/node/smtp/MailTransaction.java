@@ -118,9 +118,11 @@ final class MailTransaction implements AutoCloseable {
     return receiver.map(ContentReceiver::deadlineNanoTime);
   }
 
-  /** Returns the reverse path without brackets; empty for the null sender. */
+  /**
+   * Returns the reverse path as hooks have left it, without brackets; empty for the null sender.
+   */
   String sender() {
-    return sender;
+    return decision.sender().orElse(sender);
   }
 
   /** Returns the decision of hooks about connection and sender. */

@@ -2,8 +2,8 @@ package io.mailraft.node.smtp;
 
 import io.mailraft.config.Cidr;
 import io.mailraft.node.auth.Account;
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.auth.ClientNetwork;
+import io.mailraft.node.auth.ListenerSecurity;
 import io.mailraft.node.auth.TlsIdentity;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.HookDecision;
@@ -12,6 +12,7 @@ import io.mailraft.node.log.MessageLog;
 import io.mailraft.node.smtp.SmtpEvents.Refusal;
 import io.mailraft.node.submission.ClientInfo;
 import io.mailraft.node.submission.HeapReservation;
+import io.mailraft.node.submission.SenderRights;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
@@ -401,7 +402,17 @@ final class SmtpSession {
         channel.tls().map(TlsIdentity::words).orElse(""),
         listenerContext.config().trustRouting()
             || account.filter(Account::trustRouting).isPresent(),
-        account.map(Account::limits).orElse(AccountLimits.NONE));
+        rights());
+  }
+
+  private SenderRights rights() {
+    ListenerSecurity security = listenerContext.security();
+    return account
+        .map(known -> SenderRights.of(known, security::reservedDomains))
+        .orElseGet(
+            () ->
+                SenderRights.withoutAccount(
+                    true, listenerContext.config().auth(), security::reservedDomains));
   }
 
   /** Writes a refused message to the message log. */

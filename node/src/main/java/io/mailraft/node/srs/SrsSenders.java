@@ -137,6 +137,31 @@ public final class SrsSenders implements AutoCloseable {
         .orElse(ORIGINAL);
   }
 
+  /**
+   * Returns whether mail comes from outside and is forwarded. That includes a sender that an
+   * earlier host has rewritten, and one that stays because it is too long or because the zone has
+   * signed return paths.
+   *
+   * @param sender original sender; empty for the null sender
+   */
+  public boolean isForwarded(String sender, String zone) {
+    if (sender.isEmpty()) {
+      return false;
+    }
+    return hasSrsForm(sender)
+        || document
+            .get()
+            .flatMap(current -> settings(current, zone))
+            .filter(srs -> EmailAddresses.domainOf(sender).filter(srs::isOwn).isEmpty())
+            .isPresent();
+  }
+
+  /** Returns whether an address has the form of the scheme, at any domain. */
+  public static boolean hasSrsForm(String address) {
+    int start = address.startsWith("\"") ? 1 : 0;
+    return SrsAddress.isSrs(address.substring(start, Math.max(start, address.lastIndexOf('@'))));
+  }
+
   private static Optional<SrsSettings> settings(ClusterDocumentSettings document, String name) {
     Optional<ZoneConfig> zone = Optional.ofNullable(document.zones().get(name));
     return document.rewriting().srs().filter(srs -> zone.filter(srs::includes).isPresent());

@@ -1,6 +1,5 @@
 package io.mailraft.node.submission;
 
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.hook.HookRequest;
 import io.mailraft.node.log.MessageLog;
 import io.mailraft.plugin.Client;
@@ -18,7 +17,7 @@ import java.net.InetAddress;
  *     io.mailraft.queue.MessageOwner}; empty if none
  * @param tls TLS version and cipher; empty without TLS
  * @param trusted whether the client may select the zone with X-Sending-Zone
- * @param limits limits of the account
+ * @param rights rights and limits of the account, or of clients without one
  */
 public record ClientInfo(
     InetAddress origin,
@@ -28,7 +27,7 @@ public record ClientInfo(
     String user,
     String tls,
     boolean trusted,
-    AccountLimits limits) {
+    SenderRights rights) {
 
   /** Returns the client's address as text. */
   String originText() {

@@ -11,7 +11,6 @@ import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
 import io.mailraft.node.hook.HookMessage;
-import io.mailraft.node.mime.FromDomain;
 import io.mailraft.node.mime.HeaderSectionFilter;
 import io.mailraft.node.mime.ParsedHeaders;
 import io.mailraft.node.mime.SendingZoneHeader;
@@ -151,7 +150,7 @@ public final class IncomingMessage implements AutoCloseable {
     if (headers.tooLarge()) {
       throw new InvalidContentException(Fault.HEADER_TOO_LARGE);
     }
-    ParsedHeaders parsed = headers.seal(defaultDomain, context.clock().instant());
+    ParsedHeaders parsed = seal();
     parsedHeaders = Optional.of(parsed);
     if (headers.receivedHeaders() > context.limits().maxReceivedHeaders()) {
       throw new InvalidContentException(Fault.MAIL_LOOP);
@@ -179,12 +178,23 @@ public final class IncomingMessage implements AutoCloseable {
     writeBody(early, 0, early.length);
   }
 
+  /** Completes the header section. Receivers disagree on which of several From fields counts. */
+  private ParsedHeaders seal() throws InvalidContentException {
+    ParsedHeaders parsed = headers.seal(defaultDomain, context.clock().instant());
+    if (parsed.values("from").size() > 1) {
+      throw new InvalidContentException(Fault.SEVERAL_FROM_FIELDS);
+    }
+    return parsed;
+  }
+
   private void inspectHeaders(
       MessageInspection started, ClientInfo client, ClientEnvelope mail, HookDecision decision)
       throws QueueException, HookException {
     ParsedHeaders parsed = parsedHeaders.orElseThrow();
+    // Hooks can use other domains than the client.
+    SenderCheck.check(client.rights(), mail.sender(), parsed);
     started.inspectHeaders(
-        reserved.orElseThrow().id(), headers, parsed, routed(parsed), client, mail, decision);
+        reserved.orElseThrow().id(), headers, routed(parsed), client, mail, decision);
   }
 
   private RoutingHeaders routed(ParsedHeaders parsed) {
@@ -208,7 +218,7 @@ public final class IncomingMessage implements AutoCloseable {
       if (headers.tooLarge()) {
         throw new InvalidContentException(Fault.HEADER_TOO_LARGE);
       }
-      parsedHeaders = Optional.of(headers.seal(defaultDomain, context.clock().instant()));
+      parsedHeaders = Optional.of(seal());
     }
     beginUpload().write(headers.section());
   }
@@ -245,8 +255,8 @@ public final class IncomingMessage implements AutoCloseable {
     ParsedHeaders received =
         parsedHeaders.orElseThrow(() -> new IllegalStateException("submit called before end"));
     if (inspection.isEmpty()) {
-      SenderCheck.check(clientInfo.limits(), mail.sender(), received);
-      return store(clientInfo, mail, decision.sender().orElse(mail.sender()), decision);
+      SenderCheck.check(clientInfo.rights(), mail.sender(), received);
+      return store(clientInfo, mail, decision.sender().orElse(mail.sender()), decision, false);
     }
     MessageInspection inspected = inspection.get();
     if (upload.isEmpty()) {
@@ -258,11 +268,23 @@ public final class IncomingMessage implements AutoCloseable {
       inspected.copyBody(this::writeBody);
     }
     HookMessage result = inspected.result();
-    return store(clientInfo, mail.with(result.recipients()), result.sender(), result.decision());
+    return store(
+        clientInfo,
+        mail.with(result.recipients()),
+        result.sender(),
+        result.decision(),
+        SigningDecision.isReturning(mail.recipients(), result.recipients()));
   }
 
+  /**
+   * @param returning whether the message returns to the sender of forwarded mail
+   */
   private AcceptedMessage store(
-      ClientInfo clientInfo, ClientEnvelope mail, String sender, HookDecision hookDecision)
+      ClientInfo clientInfo,
+      ClientEnvelope mail,
+      String sender,
+      HookDecision hookDecision,
+      boolean returning)
       throws InvalidContentException, QueueException, HookException {
     ParsedHeaders messageHeaders = parsedHeaders.orElseThrow();
     Set<String> tags = tags(messageHeaders);
@@ -302,6 +324,7 @@ public final class IncomingMessage implements AutoCloseable {
                 sender.isEmpty() ? "" : context.conditions(headers.automatic() || isDaemon(sender)))
             .setReturned(mail.returned())
             .setEnvelopeId(mail.envelopeId())
+            .setSigning(SigningDecision.of(clientInfo.rights(), sender, messageHeaders, returning))
             .addAllPassedOver(SkippedZoneLog.of(routes.skipped()));
     hookDecision.writeTo(envelope);
     MessageId id =
@@ -324,14 +347,8 @@ public final class IncomingMessage implements AutoCloseable {
 
   /** Returns the domains of all mailboxes in From, or of the sender if there is none. */
   private static Set<String> senderDomains(ParsedHeaders headers, RoutingInput submission) {
-    Set<String> domains = new LinkedHashSet<>();
-    for (String field : headers.values("from")) {
-      for (String domain : FromDomain.all(field)) {
-        if (!domain.isEmpty() && !domain.startsWith("[")) {
-          domains.add(domain);
-        }
-      }
-    }
+    Set<String> domains = SenderCheck.fromDomains(headers);
+    domains.removeIf(domain -> domain.isEmpty() || domain.startsWith("["));
     return domains.isEmpty() ? submission.senderDomain().map(Set::of).orElse(Set.of()) : domains;
   }
 

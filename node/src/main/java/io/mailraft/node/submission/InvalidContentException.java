@@ -12,6 +12,8 @@ public final class InvalidContentException extends Exception {
     HEADER_TOO_LARGE("the header section is too large"),
     /** The message has more Received fields than allowed, which indicates a mail loop. */
     MAIL_LOOP("too many Received fields, mail loop"),
+    /** The message has more than one From field (RFC 5322 3.6). */
+    SEVERAL_FROM_FIELDS("the message has more than one From field"),
     /** X-Mailraft-Tag has too many tags, or a tag that is too long. */
     INVALID_TAGS(
         "a message can have at most %d tags (X-Mailraft-Tag) with up to %d characters"

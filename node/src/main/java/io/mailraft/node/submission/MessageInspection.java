@@ -49,20 +49,17 @@ final class MessageInspection implements AutoCloseable {
    * @param id id that the message will have
    * @param headers header section as received
    * @param routed header fields for routing
-   * @throws QueueException if the account cannot send from the domains of the message
    * @throws HookException if the message is refused
    */
   void inspectHeaders(
       MessageId id,
       HeaderSectionFilter headers,
-      ParsedHeaders parsed,
       RoutingHeaders routed,
       ClientInfo client,
       ClientEnvelope mail,
       HookDecision decision)
-      throws QueueException, HookException {
-    // Hooks can use other domains than the account.
-    SenderCheck.check(client.limits(), mail.sender(), parsed);
+      throws HookException {
+
     String sender = decision.sender().orElse(mail.sender());
     RoutingInput input = decision.submission(routed, sender, client.origin(), client.trusted());
     HookMessage inspected =

@@ -81,7 +81,7 @@ final class RecipientRoutes {
         zone = zone(address, own);
       }
       skipped.addAll(zone.refused());
-      if (!client.limits().allowsZone(zone.zone())) {
+      if (!client.rights().limits().allowsZone(zone.zone())) {
         throw SenderCheck.forbidden(
             "The account cannot use the zone " + zone.zone() + " of this message");
       }

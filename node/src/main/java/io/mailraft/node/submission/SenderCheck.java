@@ -1,66 +1,65 @@
 package io.mailraft.node.submission;
 
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.mime.FromDomain;
 import io.mailraft.node.mime.ParsedHeaders;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.router.EmailAddresses;
-import java.util.List;
+import java.util.LinkedHashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
- * Check of the sender domains of a message against the limits of its account. Without this check,
- * an account could send mail that is signed with the DKIM keys of others.
+ * Check of a client's right to send, and of the sender domains that it has used (I12). {@link
+ * IncomingMessage} runs it for all submissions, before hooks change the message.
  */
 public final class SenderCheck {
   private SenderCheck() {}
 
   /**
-   * Returns why an account cannot use an envelope sender; empty if it can.
+   * Checks the right to send and the envelope sender. Listeners can call this method to refuse a
+   * client before the content.
    *
    * @param sender reverse path without brackets; the null sender has no domain
+   * @throws QueueException with the reason {@code FORBIDDEN} if the client cannot use the sender
    */
-  public static Optional<String> problem(AccountLimits limits, String sender) {
-    if (sender.isEmpty() || limits.domains().isEmpty()) {
-      return Optional.empty();
+  public static void checkSender(SenderRights rights, String sender) throws QueueException {
+    if (!rights.maySend()) {
+      throw forbidden("The account does not have the right to send mail");
     }
-    String domain = EmailAddresses.domainOf(sender).orElse("");
-    return limits.allowsDomain(domain)
-        ? Optional.empty()
-        : Optional.of("The account cannot send mail from " + name(domain) + " (MAIL FROM)");
+    if (!sender.isEmpty()) {
+      checkDomain(rights, EmailAddresses.domainOf(sender).orElse(""), "MAIL FROM");
+    }
   }
 
   /**
-   * Checks all sender domains of a message. If domains are limited, several From fields are
-   * rejected, because receivers disagree on which of them counts.
+   * Checks the right to send and all sender domains of a message.
    *
    * @throws QueueException with the reason {@code FORBIDDEN} if one of them is not allowed
    */
-  static void check(AccountLimits limits, String sender, ParsedHeaders headers)
+  static void check(SenderRights rights, String sender, ParsedHeaders headers)
       throws QueueException {
-    if (limits.domains().isEmpty()) {
-      return;
-    }
-    Optional<String> problem = problem(limits, sender);
-    if (problem.isPresent()) {
-      throw forbidden(problem.get());
-    }
-    List<String> fields = headers.values("from");
-    if (fields.size() > 1) {
-      throw forbidden("The message has more than one From field");
-    }
-    for (String field : fields) {
-      for (String domain : FromDomain.all(field)) {
-        if (!limits.allowsDomain(domain)) {
-          throw forbidden("The account cannot send mail from " + name(domain) + " (From field)");
-        }
+    checkSender(rights, sender);
+    if (!rights.limits().anyDomain()) {
+      for (String domain : fromDomains(headers)) {
+        checkDomain(rights, domain, "From field");
       }
     }
   }
 
-  private static String name(String domain) {
-    return domain.isEmpty() ? "an invalid domain" : domain;
+  /** Returns the domains of all addresses in From. An empty text stands for invalid ones. */
+  static Set<String> fromDomains(ParsedHeaders headers) {
+    Set<String> domains = new LinkedHashSet<>();
+    headers.values("from").forEach(field -> domains.addAll(FromDomain.all(field)));
+    return domains;
+  }
+
+  private static void checkDomain(SenderRights rights, String domain, String place)
+      throws QueueException {
+    Optional<String> problem = rights.problem(domain);
+    if (problem.isPresent()) {
+      throw forbidden(problem.get() + " (" + place + ")");
+    }
   }
 
   static QueueException forbidden(String text) {

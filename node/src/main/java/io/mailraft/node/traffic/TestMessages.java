@@ -3,7 +3,8 @@ package io.mailraft.node.traffic;
 import io.mailraft.api.admin.SendTestMessageRequest;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.SmtpConfig;
-import io.mailraft.node.auth.AccountLimits;
+import io.mailraft.node.auth.AccessControl;
+import io.mailraft.node.auth.Account;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
@@ -16,6 +17,7 @@ import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.node.submission.IncomingMessage;
 import io.mailraft.node.submission.InvalidContentException;
 import io.mailraft.node.submission.RecipientAddress;
+import io.mailraft.node.submission.SenderRights;
 import io.mailraft.node.submission.SubmissionContext;
 import io.mailraft.node.submission.SubmissionOptions;
 import io.mailraft.queue.MessageId;
@@ -51,13 +53,13 @@ public final class TestMessages {
   private final MessageSubmission uploads;
   private final Supplier<Router> router;
   private final Supplier<HookChain> hooks;
-  private final Optional<MessageHook> messageHook;
+  private final AccessControl access;
   private final InstantSource clock;
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
 
   /**
    * @param hooks returns the current hooks, which the caller closes
-   * @param messageHook hook that is called for each message
+   * @param access accounts, and the hook that is called for each message
    * @param clock wall clock, for the Date field and the default subject
    */
   public TestMessages(
@@ -65,14 +67,14 @@ public final class TestMessages {
       MessageSubmission uploads,
       Supplier<Router> router,
       Supplier<HookChain> hooks,
-      Optional<MessageHook> messageHook,
+      AccessControl access,
       InstantSource clock) {
     this.limits = config.smtp().getFirst();
     this.node = config.node().id();
     this.uploads = uploads;
     this.router = router;
     this.hooks = hooks;
-    this.messageHook = messageHook;
+    this.access = access;
     this.clock = clock;
   }
 
@@ -80,12 +82,12 @@ public final class TestMessages {
    * Sends a message. Returns after a majority has it on disk.
    *
    * @param user account that owns the message; empty if none
-   * @param accountLimits limits of the account
+   * @param account rights and limits of the caller; empty on the admin port
    * @throws IllegalArgumentException if an address, the zone or a length is invalid
    * @throws QueueException if the message was not committed, or if the result is unknown
    * @throws HookException if a hook refuses the message
    */
-  MessageId send(SendTestMessageRequest request, String user, AccountLimits accountLimits)
+  MessageId send(SendTestMessageRequest request, String user, Optional<Account> account)
       throws QueueException, HookException {
     SmtpPath to = address("to", request.getTo());
     SmtpPath from =
@@ -101,9 +103,12 @@ public final class TestMessages {
         new SubmissionContext(
             LISTENER, limits, true, false, node, uploads, rules::route, clock, heap, hooks);
     SubmissionOptions options = new SubmissionOptions(List.of(), "", 0, 0, zone, Optional.empty());
+    SenderRights rights =
+        account
+            .map(caller -> SenderRights.of(caller, access.authenticator()::reservedDomains))
+            .orElse(SenderRights.UNLIMITED);
     ClientInfo client =
-        new ClientInfo(
-            InetAddress.getLoopbackAddress(), "", "", PROTOCOL, user, "", true, accountLimits);
+        new ClientInfo(InetAddress.getLoopbackAddress(), "", "", PROTOCOL, user, "", true, rights);
     try (HookChain chain = hooks.get();
         HeapReservation share = heap.share(LISTENER);
         IncomingMessage message = new IncomingMessage(context, limits.hostname(), options, share)) {
@@ -127,6 +132,7 @@ public final class TestMessages {
   /** Calls the hooks for the sender. */
   private HookDecision decision(HookChain chain, ClientInfo client, String sender, boolean smtpUtf8)
       throws HookException {
+    Optional<MessageHook> messageHook = access.hook();
     HookDecision decision =
         messageHook.isPresent()
             ? messageHook.get().call(client.request(sender)).checked(smtpUtf8)

@@ -20,13 +20,13 @@ import io.mailraft.delivery.DeliveryEngine;
 import io.mailraft.node.admin.Caller;
 import io.mailraft.node.admin.NodeQuestions;
 import io.mailraft.node.auth.Account;
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.check.DomainMonitor;
 import io.mailraft.node.webhook.WebhookControl;
 import io.mailraft.queue.Queue;
 import io.mailraft.router.Router;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** gRPC service for rates, sites, problems, test messages and traces. */
@@ -80,13 +80,12 @@ public final class TrafficService extends TrafficGrpc.TrafficImplBase {
     Caller caller = Caller.current();
     // The name of a caller on the admin port is no account.
     String user = caller.adminPort() ? "" : caller.name();
-    AccountLimits limits =
-        Account.of(ServiceRequestContext.current()).map(Account::limits).orElse(AccountLimits.NONE);
+    Optional<Account> account = Account.of(ServiceRequestContext.current());
     respond(
         observer,
         () ->
             SendTestMessageResponse.newBuilder()
-                .setId(messages.send(request, user, limits).toString())
+                .setId(messages.send(request, user, account).toString())
                 .build());
   }
 

@@ -12,6 +12,8 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
+import io.mailraft.delivery.SigningPermission;
+import io.mailraft.delivery.SigningPermission.Scope;
 import io.mailraft.delivery.UnsendableContentException;
 import io.mailraft.delivery.content.BodyScanner;
 import io.mailraft.delivery.content.SigningContentConverter;
@@ -19,8 +21,8 @@ import io.mailraft.delivery.content.SigningKeySelector.Selection;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.delivery.mime.HeaderFields;
 import io.mailraft.node.admin.LoneQueue;
+import io.mailraft.node.mime.FromDomain;
 import io.mailraft.node.secrets.SecretStore;
 import io.mailraft.node.secrets.SecretsKey;
 import io.mailraft.node.secrets.SecretsKeyAgreement;
@@ -83,7 +85,9 @@ class DkimKeysTest {
     secrets = new SecretStore(key, agreement, queue::entries);
     keys = new DkimKeys(key, agreement, queue::entries, clock);
     provided = new ProvidedKeys(key, agreement, queue::entries, clock);
-    selector = new DkimKeySelector(keys, provided, () -> Optional.of("provider.example"), "n1");
+    selector =
+        new DkimKeySelector(
+            keys, provided, () -> Optional.of("provider.example"), _ -> false, "n1");
     queue.entries().onChange(selector);
     DnsResolver resolver =
         new DnsResolver(
@@ -112,11 +116,10 @@ class DkimKeysTest {
   private static Selection select(DkimKeySelector by, String from, List<String> ids)
       throws IOException {
     return by.select(
-        HeaderFields.parse(from.getBytes(StandardCharsets.UTF_8)),
-        claim(ids, BodyProperties.UNKNOWN));
+        claim(FromDomain.of(from.strip()).orElse("sender.example"), ids, BodyProperties.UNKNOWN));
   }
 
-  private static Claim claim(List<String> ids, BodyProperties body) {
+  private static Claim claim(String domain, List<String> ids, BodyProperties body) {
     MessageMetadata message =
         new MessageMetadata(
             "bounce@sender.example",
@@ -132,6 +135,7 @@ class DkimKeysTest {
             "",
             "",
             body,
+            new SigningPermission(Scope.UNLESS_FORWARDED, domain, "", false, ""),
             ids,
             0,
             OptionalLong.empty(),
@@ -281,7 +285,8 @@ class DkimKeysTest {
     }
     ContentConverter converter =
         new SigningContentConverter(
-            new DkimKeySelector(keys, provided, () -> Optional.of("relay.example"), "n1"),
+            new DkimKeySelector(
+                keys, provided, () -> Optional.of("relay.example"), _ -> false, "n1"),
             InstantSource.system(),
             new SimpleMeterRegistry());
     String header = "From: Ada <ada@shop.example>\r\nSubject: Hello\r\n\r\n";
@@ -292,7 +297,7 @@ class DkimKeysTest {
     try (ContentConverter.Converted converted =
         converter.convert(
             id -> new OneChunk(header + new String(body, StandardCharsets.UTF_8)),
-            claim(List.of(), scanner.finish()),
+            claim("shop.example", List.of(), scanner.finish()),
             true)) {
       assertThat(converted.signature()).isEqualTo("shop.example (s1), relay.example (s1)");
       for (byte[] chunk = converted.next(); chunk.length > 0; chunk = converted.next()) {
@@ -354,6 +359,7 @@ class DkimKeysTest {
             new DkimKeys(other, agreement, queue::entries, InstantSource.system()),
             provided,
             Optional::empty,
+            _ -> false,
             "n1");
     assertThatThrownBy(() -> select(elsewhere, "From: a@unreadable.example\r\n", List.of()))
         .isInstanceOfSatisfying(

@@ -57,7 +57,7 @@ class FromDomainTest {
         "a@shop.example, \"B, c@no.example\" <b@other.example> | shop.example other.example",
         "ceo@bank.example <a@shop.example> | bank.example shop.example",
         "team: a@shop.example; (x@no.example) | shop.example",
-        "a@shop.example .bank.example | shop.example.bank.example",
+        "a@shop.example .bank.example | invalid shop.example.bank.example",
         "a@ (no) shop.example. | shop.example",
         "\"a@b\"@shop.example | shop.example",
         "a@[192.0.2.1] | [192.0.2.1]",

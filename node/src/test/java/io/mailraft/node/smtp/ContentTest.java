@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.BodyForm;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Signing;
+import io.mailraft.api.log.SigningScope;
 import io.mailraft.node.submission.HeapBudget;
 import io.mailraft.node.submission.ZoneChooser;
 import io.mailraft.queue.QueueException;
@@ -51,6 +53,10 @@ class ContentTest {
                   .setBodyHash(sha256(".dot\r\nend\r\n"))
                   .setBodyForm(BodyForm.SEVEN_BIT_BODY)
                   .setNotify("FAILURE,DELAY")
+                  .setSigning(
+                      Signing.newBuilder()
+                          .setScope(SigningScope.SIGN_UNLESS_FORWARDED)
+                          .setDomain("shop.example"))
                   .build());
       assertThat(stored.recipients())
           .containsExactly(

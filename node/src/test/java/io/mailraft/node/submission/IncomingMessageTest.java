@@ -9,7 +9,6 @@ import io.mailraft.config.HostPort;
 import io.mailraft.config.ListenerAuth;
 import io.mailraft.config.NotificationSettings;
 import io.mailraft.config.SmtpConfig;
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.MessageSubmission;
@@ -188,7 +187,7 @@ class IncomingMessageTest {
               "shop",
               "",
               false,
-              AccountLimits.NONE),
+              SenderRights.UNLIMITED),
           new ClientEnvelope(
               "a@example.com",
               List.of(new RecipientAddress("b@example.net", "example.net")),

@@ -2,11 +2,11 @@ package io.mailraft.node.http.submission;
 
 import io.mailraft.config.Cidr;
 import io.mailraft.node.auth.Account;
-import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
 import io.mailraft.node.submission.ClientInfo;
+import io.mailraft.node.submission.SenderRights;
 import io.mailraft.queue.MessageOwner;
 import java.net.InetAddress;
 import java.util.Optional;
@@ -19,10 +19,10 @@ import java.util.Optional;
  * @param origin address of the client, or the address that a trusted client names as the origin
  * @param trusted whether the client may set X-Sending-Zone
  * @param tls TLS version and cipher; empty without TLS
- * @param limits limits of the account
+ * @param rights rights and limits of the account, or of clients without one
  */
 public record ApiClient(
-    String user, InetAddress origin, boolean trusted, String tls, AccountLimits limits) {
+    String user, InetAddress origin, boolean trusted, String tls, SenderRights rights) {
   private static final String PROTOCOL = "HTTP";
   private static final String USER = "X-Authenticated-User";
   private static final String ORIGIN = "X-Originating-IP";
@@ -31,7 +31,7 @@ public record ApiClient(
   /**
    * Reads the client of a request. X-Authenticated-User and X-Originating-IP count only if the
    * listener or the account is trusted. An authenticated account takes precedence over a user that
-   * is only named.
+   * is only named. The result has no right to send; see {@link RequestPreconditions#sender}.
    *
    * @param trusted whether the listener trusts all of its clients
    * @throws JsonInputException if the user name or address is invalid
@@ -49,7 +49,11 @@ public record ApiClient(
         origin.isPresent() ? address(origin.get()) : exchange.client(),
         trust,
         exchange.tls(),
-        account.map(Account::limits).orElse(AccountLimits.NONE));
+        SenderRights.NONE);
+  }
+
+  ApiClient withRights(SenderRights given) {
+    return new ApiClient(user, origin, trusted, tls, given);
   }
 
   private static void check(String user) throws JsonInputException {
@@ -82,7 +86,7 @@ public record ApiClient(
 
   /** Returns the client in the form that the submission uses. */
   public ClientInfo clientInfo() {
-    return new ClientInfo(origin, "", addressLiteral(), PROTOCOL, user, tls, trusted, limits);
+    return new ClientInfo(origin, "", addressLiteral(), PROTOCOL, user, tls, trusted, rights);
   }
 
   /** Returns the address literal for the Received field. HTTP has no HELO name. */

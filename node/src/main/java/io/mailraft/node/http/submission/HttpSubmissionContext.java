@@ -1,10 +1,16 @@
 package io.mailraft.node.http.submission;
 
+import io.mailraft.config.AccessRight;
+import io.mailraft.config.HttpConfig;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.SmtpConfig;
+import io.mailraft.node.auth.AccessControl;
+import io.mailraft.node.auth.ReservedDomains;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.hook.MessageHook;
+import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.submission.HeapBudget;
+import io.mailraft.node.submission.SenderRights;
 import io.mailraft.node.submission.SubmissionContext;
 import io.mailraft.node.submission.ZoneChooser;
 import io.mailraft.queue.MessageSubmission;
@@ -18,13 +24,15 @@ import java.util.function.Supplier;
  * SMTP listener.
  *
  * @param context queue, router and limits
- * @param trusted whether all clients may choose zones, users and origins
+ * @param listener settings of the listener
+ * @param reserved returns the domains that accounts have; empty before the node has read them
  * @param hook hook that is called for each message
  * @param metrics counters of accepted messages
  */
 public record HttpSubmissionContext(
     SubmissionContext context,
-    boolean trusted,
+    HttpConfig listener,
+    Supplier<Optional<ReservedDomains>> reserved,
     Optional<MessageHook> hook,
     HttpAcceptMetrics metrics) {
 
@@ -39,7 +47,7 @@ public record HttpSubmissionContext(
       InstantSource clock,
       HeapBudget heap,
       Supplier<HookChain> hooks,
-      Optional<MessageHook> hook,
+      AccessControl access,
       HttpAcceptMetrics metrics) {
     return new HttpSubmissionContext(
         new SubmissionContext(
@@ -53,9 +61,26 @@ public record HttpSubmissionContext(
             clock,
             heap,
             hooks),
-        config.http().trustRouting(),
-        hook,
+        config.http(),
+        access.authenticator()::reservedDomains,
+        access.hook(),
         metrics);
+  }
+
+  /** Returns whether all clients may choose zones, users and origins. */
+  public boolean trusted() {
+    return listener.trustRouting();
+  }
+
+  /** Returns the rights of the client of a request. */
+  SenderRights rights(HttpCall exchange) {
+    return exchange
+        .account()
+        .map(account -> SenderRights.of(account, reserved))
+        .orElseGet(
+            () ->
+                SenderRights.withoutAccount(
+                    listener.anonymous().contains(AccessRight.SEND), listener.auth(), reserved));
   }
 
   SmtpConfig limits() {

@@ -57,7 +57,8 @@ public final class RequestPreconditions {
    */
   public static ApiClient sender(HttpCall exchange, HttpSubmissionContext context)
       throws IOException, QueueException {
-    ApiClient client = ApiClient.of(exchange, context.trusted());
+    ApiClient client =
+        ApiClient.of(exchange, context.trusted()).withRights(context.rights(exchange));
     return RefusalLog.logged(
         context,
         client,

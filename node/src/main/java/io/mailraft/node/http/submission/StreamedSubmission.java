@@ -155,7 +155,7 @@ public final class StreamedSubmission implements AutoCloseable {
                   + context.limits().maxReceivedHeaders()
                   + " Received headers",
               e);
-      case INVALID_TAGS ->
+      case SEVERAL_FROM_FIELDS, INVALID_TAGS ->
           new JsonInputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
     };
   }

@@ -1,0 +1,304 @@
+package io.mailraft.node;
+
+import static io.mailraft.node.SigningNode.Port.OPEN;
+import static io.mailraft.node.SigningNode.Port.REPORTS;
+import static io.mailraft.node.SigningNode.Port.STRICT;
+import static io.mailraft.node.SigningNode.account;
+import static io.mailraft.node.SigningNode.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.admin.Role;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which mail gets which DKIM signatures, on all paths into the queue. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SigningTest {
+  private static final String TO = "ada@example.net";
+  private static final String BOSS = "From: <boss@example.com>";
+  private static final String PROVIDER = "relay.provider.example";
+  private static final String STRANGER = "mallory@outside.example";
+
+  private SigningNode node;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    node =
+        new SigningNode(
+            directory,
+            """
+            dkim: { provider: relay.provider.example }
+            mailerDaemon: { address: mailer-daemon@example.com }
+            reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [returned] }
+            rewriting:
+              srs:
+                domain: srs.example.com
+                secret: srs
+                ownDomains: [example.com, "*.example.com", shop.example, free.example]
+            hooks:
+              scripts:
+                edit:
+                  code: |
+                    function headers(message) {
+                      if (message.header('X-From')) message.setHeader('From', message.header('X-From'));
+                      if (message.header('X-Second')) message.addHeader('From', message.header('X-Second'));
+                      if (message.header('X-Key')) message.signWith(message.header('X-Key'), 's1');
+                    }
+            """);
+    node.secret("srs", "tops3cr3t");
+    node.keys("example.com", "shop.example", "free.example", "list.example", PROVIDER);
+    node.set(account("auditor").clearRoles().addRoles(Role.OPERATE));
+    node.set(account("corp", "example.com", "provider.example", "xn--bcher-kva.example"));
+    node.set(account("shop", "shop.example", "*.shop.example"));
+    node.set(account("list", "list.example"));
+    node.set(account("plain"));
+    node.set(account("gateway").setAnyDomain(true));
+    Await.until(
+        SigningNode.TIMEOUT,
+        "the key of SRS",
+        () -> {
+          try (SmtpClientSession session = node.connect(REPORTS, "")) {
+            session.command("MAIL FROM:<>");
+            return session.command("RCPT TO:<SRS0=aaaa=AA=a.example=a@srs.example.com>").code()
+                == 550;
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    node.close();
+  }
+
+  private Reply send(String login, String sender, String header) throws Exception {
+    return node.send(OPEN, login, sender, TO, header);
+  }
+
+  private String srsAddress() throws Exception {
+    String address = node.arrived(id(send("", STRANGER, "From: " + STRANGER))).mailFrom();
+    assertThat(address).startsWith("SRS0=");
+    return address;
+  }
+
+  @Test
+  void i12_mail_of_the_listener_for_reports_is_never_signed() throws Exception {
+    Reply sent =
+        node.send(OPEN, "shop", "a@shop.example", "a@returned.example", "From: a@shop.example");
+    assertThat(node.signers(sent)).containsExactly("shop.example", PROVIDER);
+    String returnPath = node.arrived(id(sent)).mailFrom();
+    for (String recipient : List.of("postmaster@bounces.example.com", returnPath, srsAddress())) {
+      Reply forwarded = node.send(REPORTS, "", "boss@example.com", recipient, BOSS);
+      assertThat(node.signers(forwarded)).as(recipient).isEmpty();
+      node.awaitTimeline(forwarded, "unsigned: mail of the listener for reports is never signed");
+    }
+  }
+
+  @Test
+  void i12_mail_to_an_srs_address_is_not_signed_if_a_trusted_host_relays_it() throws Exception {
+    Reply returned = node.send(OPEN, "", "", srsAddress(), BOSS);
+    assertThat(node.arrived(id(returned)).recipients()).containsExactly(STRANGER);
+    assertThat(node.signers(returned)).isEmpty();
+
+    Reply reply = node.send(OPEN, "", "", "SRS0=abcd=AA=a.example=a@other.example", BOSS);
+    assertThat(node.signers(reply)).containsExactly("example.com", PROVIDER);
+  }
+
+  @Test
+  void i12_forwarded_mail_is_not_signed_for_its_from_domain() throws Exception {
+    String tooLong = "m".repeat(60) + "@outside.example";
+    String rewrittenBefore = "SRS0=abcd=AA=outside.example=mallory@srs.example.com";
+    for (String sender : List.of(STRANGER, tooLong, rewrittenBefore)) {
+      assertThat(node.signers(send("", sender, BOSS))).as(sender).containsExactly(PROVIDER);
+    }
+    assertThat(node.signers(send("gateway", STRANGER, BOSS + "\r\nX-Key: example.com")))
+        .containsExactly(PROVIDER);
+    assertThat(node.signers(node.send(OPEN, "", STRANGER, "a@returned.example", BOSS)))
+        .containsExactly(PROVIDER);
+  }
+
+  @Test
+  void i12_the_key_of_the_provider_does_not_sign_forwarded_mail_that_it_is_aligned_with()
+      throws Exception {
+    for (String from : List.of("ceo@provider.example", STRANGER + ", ceo@provider.example")) {
+      Reply reply = send("", STRANGER, "From: " + from);
+      assertThat(node.signers(reply)).as(from).isEmpty();
+      node.awaitTimeline(reply, "unsigned: forwarded mail (SRS) is not signed for its From domain");
+    }
+  }
+
+  @Test
+  void i12_mail_with_an_srs_sender_is_signed_if_its_account_names_the_domain() throws Exception {
+    Reply reply = send("list", "news@list.example", "From: news@list.example");
+    assertThat(node.arrived(id(reply)).mailFrom()).startsWith("SRS0=");
+    assertThat(node.signers(reply)).containsExactly("list.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_message_with_two_from_fields_is_refused() throws Exception {
+    for (String second : List.of(BOSS, "fROM\t : boss@example.com", "X-Second: boss@example.com")) {
+      Reply reply = send("", "a@free.example", "From: a@free.example\r\n" + second);
+      assertThat(reply.text()).as(second).contains("5.7.1", "more than one From field");
+    }
+    HttpResponse<String> raw =
+        node.http("", "/send-raw", "From: a@free.example\n" + BOSS + "\nTo: " + TO + "\n\nx\n");
+    assertThat(raw.statusCode()).isEqualTo(400);
+    assertThat(raw.body()).contains("more than one From field");
+  }
+
+  @Test
+  void i12_a_domain_is_reserved_for_the_accounts_that_have_it() throws Exception {
+    assertThat(node.signers(send("corp", "boss@example.com", BOSS)))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.signers(send("gateway", "boss@example.com", BOSS)))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.signers(send("plain", "a@free.example", "From: a@free.example")))
+        .containsExactly("free.example", PROVIDER);
+    assertThat(send("plain", "boss@example.com", "Subject: no From").text())
+        .contains("5.7.1 The domain example.com is reserved for other accounts (MAIL FROM)");
+    for (String header :
+        List.of(
+            BOSS,
+            "FROM : boss@EXAMPLE.COM.",
+            "From:\r\n\tboss@example.com",
+            "From: a@free.example, boss@example.com",
+            "From: staff: a@free.example, boss@example.com;",
+            "From: boss@example.com <a@free.example>",
+            "From: boss@(comment)example.com",
+            "From: boss@example.com x",
+            "From: boss@example.com(x).free.example",
+            "From: boss@\"example.com\"",
+            "From: \"boss@example.com\"",
+            "From: a@free.example (boss@example.com",
+            "From: =?utf-8?q?boss=40example.com?=",
+            "From: boss@example\u3002com",
+            "From: boss@B\u00fccher.example",
+            "From: a@deep.below.shop.example")) {
+      assertThat(send("plain", "a@free.example", header).code()).as(header).isEqualTo(550);
+    }
+  }
+
+  @Test
+  void i12_an_address_at_the_end_of_a_long_from_field_counts() throws Exception {
+    String padding = "a@free.example,\r\n ".repeat(5_000);
+    assertThat(send("plain", "a@free.example", "From: " + padding + "boss@example.com").code())
+        .isGreaterThanOrEqualTo(550);
+  }
+
+  @Test
+  void i12_all_http_calls_respect_reserved_domains() {
+    String json = "{'from': 'boss@example.com', 'to': '" + TO + "', 'subject': 's', 'text': 'x'}";
+    Map.of(
+            "/send",
+            json,
+            "/send-raw",
+            BOSS + "\nTo: " + TO + "\n\nx\n",
+            "/v1/messages",
+            json,
+            "/v1/messages/batch",
+            "{'messages': [" + json + "]}",
+            "/resend/emails",
+            json,
+            "/resend/emails/batch",
+            "[" + json + "]")
+        .forEach(
+            (path, body) -> {
+              assertThat(node.http("plain", path, body).body()).as(path).contains("is reserved");
+              assertThat(node.http("corp", path, body).statusCode()).as(path).isIn(200, 202);
+            });
+  }
+
+  @Test
+  void i12_the_key_of_a_reserved_domain_does_not_sign_subdomains_for_other_accounts()
+      throws Exception {
+    assertThat(node.signers(send("plain", "a@free.example", "From: a@news.example.com")))
+        .containsExactly(PROVIDER);
+    Reply aligned = send("plain", "a@free.example", "From: a@news.provider.example");
+    assertThat(node.signers(aligned)).isEmpty();
+    node.awaitTimeline(aligned, "and provider.example is reserved for other accounts");
+    assertThat(node.signers(send("shop", "a@shop.example", "From: a@news.shop.example")))
+        .containsExactly("shop.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_from_field_that_a_hook_has_set_needs_the_same_right() throws Exception {
+    String header = "From: a@shop.example\r\nX-From: ";
+    assertThat(node.signers(send("shop", "a@shop.example", header + "boss@example.com")))
+        .containsExactly(PROVIDER);
+    Reply aligned = send("shop", "a@shop.example", header + "ceo@provider.example");
+    assertThat(node.signers(aligned)).isEmpty();
+    node.awaitTimeline(aligned, "cannot use the sender domain that a rule or hook has set");
+    assertThat(node.signers(send("", "a@shop.example", header + "boss@example.com")))
+        .containsExactly("example.com", PROVIDER);
+  }
+
+  @Test
+  void i12_clients_without_an_account_are_trusted_unless_the_listener_says_otherwise()
+      throws Exception {
+    assertThat(node.signers(send("", "boss@example.com", BOSS)))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.send(STRICT, "", "a@free.example", TO, BOSS).text()).contains("is reserved");
+    assertThat(node.signers(node.send(STRICT, "", "a@free.example", TO, "From: a@free.example")))
+        .containsExactly("free.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_login_by_a_proxy_cannot_use_reserved_domains() throws Exception {
+    for (Map.Entry<String, Integer> login : Map.of("nobody", 550, "corp", 250).entrySet()) {
+      try (SmtpClientSession session = node.connect(OPEN, "")) {
+        assertThat(session.command("XCLIENT LOGIN=" + login.getKey()).code()).isEqualTo(220);
+        session.command("EHLO client.example");
+        assertThat(SigningNode.send(session, "<>", TO, BOSS).code()).isEqualTo(login.getValue());
+      }
+    }
+  }
+
+  @Test
+  void i12_test_messages_need_the_right_to_send_and_the_domain() throws Exception {
+    node.set(account("tester").addRoles(Role.OPERATE));
+    String path = "/v1/admin/test-messages";
+    String body = "{'from': 'boss@%s', 'to': '" + TO + "'}";
+    HttpResponse<String> withoutRight = node.http("auditor", path, body.formatted("free.example"));
+    assertThat(withoutRight.statusCode()).isEqualTo(403);
+    assertThat(withoutRight.body()).contains("does not have the right to send");
+    assertThat(node.http("tester", path, body.formatted("example.com")).body())
+        .contains("is reserved");
+    assertThat(node.http("tester", path, body.formatted("free.example")).statusCode())
+        .isEqualTo(200);
+  }
+
+  /** Returns the signers of the notification about a message that bounces. */
+  private List<String> notificationSigners(String login, String sender, String parameters)
+      throws Exception {
+    try (SmtpClientSession session = node.connect(OPEN, login)) {
+      String path = "<" + sender + ">" + parameters;
+      id(SigningNode.send(session, path, "unknown@example.net", "From: " + sender));
+    }
+    return node.signers(node.arrived("To: <" + sender + ">"));
+  }
+
+  @Test
+  void i12_notifications_give_no_signature_to_the_text_of_strangers() throws Exception {
+    assertThat(notificationSigners("", "dsn@outside.example", "")).isEmpty();
+    assertThat(notificationSigners("shop", "full@shop.example", " RET=FULL")).isEmpty();
+    assertThat(notificationSigners("shop", "header@shop.example", ""))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(notificationSigners("corp", "full@example.com", " RET=FULL"))
+        .containsExactly("example.com", PROVIDER);
+  }
+}
