@@ -1,8 +1,8 @@
 package io.mailraft.config;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Parser and formatter of byte sizes: {@code 512KiB}, {@code 10MB}, {@code 4096}. */
 final class ByteSizes {

@@ -1,8 +1,10 @@
 package io.mailraft.config;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * What happens to a message after a content check.
@@ -14,7 +16,8 @@ import java.util.regex.Pattern;
  */
 public record CheckResult(Kind kind, String zone, String headerName, String headerValue) {
   private static final Pattern HEADER =
-      Pattern.compile("header +(?<name>[!-9;-~]{1,76}): *(?<value>[ -~]{1,900})");
+      Pattern.compile("header +(?<name>[!-9;-~]{1,76}): *(?<value>[ -~]+)");
+  private static final int VALUE_CHARS_MAX = 900;
 
   /** Kind of a result. */
   public enum Kind {
@@ -63,8 +66,8 @@ public record CheckResult(Kind kind, String zone, String headerName, String head
       return new CheckResult(Kind.ZONE, text.substring(5).strip(), "", "");
     }
     Matcher header = HEADER.matcher(text);
-    if (header.matches()) {
-      return header(header.group("name"), header.group("value").strip());
+    if (header.matches() && requireNonNull(header.group("value")).length() <= VALUE_CHARS_MAX) {
+      return header(requireNonNull(header.group("name")), header.group("value").strip());
     }
     for (Kind kind : Kind.values()) {
       if (kind != Kind.ZONE && kind != Kind.HEADER && EnumNames.of(kind).equals(text)) {

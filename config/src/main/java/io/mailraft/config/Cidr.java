@@ -3,7 +3,6 @@ package io.mailraft.config;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * A network in CIDR notation, IPv4 or IPv6.
@@ -13,7 +12,7 @@ import java.util.regex.Pattern;
  */
 public record Cidr(InetAddress network, int prefix) {
 
-  private static final Pattern PREFIX = Pattern.compile("[0-9]{1,3}");
+  private static final TextForm PREFIX = TextForm.digits(3);
 
   public Cidr {
     int bits = network.getAddress().length * 8;
@@ -50,7 +49,7 @@ public record Cidr(InetAddress network, int prefix) {
       return new Cidr(network, network.getAddress().length * 8);
     }
     String prefix = text.substring(slash + 1);
-    if (!PREFIX.matcher(prefix).matches()) {
+    if (!PREFIX.matches(prefix)) {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text) + ": the prefix is not a number");
     }

@@ -1,10 +1,10 @@
 package io.mailraft.config;
 
+import com.google.re2j.Pattern;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Writer of the cluster document as YAML. Some keys with default values are left out. */

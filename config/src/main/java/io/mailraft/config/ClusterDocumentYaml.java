@@ -1,10 +1,10 @@
 package io.mailraft.config;
 
+import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Reader and writer of the cluster document as YAML text. Operators write this text, the control

@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import com.google.re2j.Pattern;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Reader of the sections {@code node} and {@code cluster}. */
 final class ClusterReader {

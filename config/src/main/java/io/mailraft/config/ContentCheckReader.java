@@ -11,7 +11,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Reader of the section {@code hooks.checks}. */
 final class ContentCheckReader {
@@ -26,10 +25,10 @@ final class ContentCheckReader {
   private static final int CHARS_MAX = 256;
   private static final int ENTRIES_MAX = 50;
 
-  private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,40}");
-  private static final Pattern ACTION = Pattern.compile("[a-z0-9 ]{1,60}");
-  private static final Pattern HEADER_NAME = Pattern.compile("[A-Za-z0-9-]{1,60}");
-  private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]{1,4000}");
+  private static final TextForm NAME = TextForm.of("a-z0-9-", 1, 40);
+  private static final TextForm ACTION = TextForm.of("a-z0-9 ", 1, 60);
+  private static final TextForm HEADER_NAME = TextForm.of("A-Za-z0-9-", 1, 60);
+  private static final TextForm HEADER_VALUE = TextForm.of(" -~", 1, 4000);
 
   /** Header fields of a request that Mailraft sets. */
   private static final Set<String> OWN_HEADERS =
@@ -69,7 +68,7 @@ final class ContentCheckReader {
     }
     List<ContentCheck> checks = new ArrayList<>();
     for (String name : names) {
-      if (!NAME.matcher(name).matches()) {
+      if (!NAME.matches(name)) {
         section.refuse(name, "the name has 1 to 40 characters (a-z, 0-9, -)");
       }
       checks.add(check(name, section.section(name), zones));
@@ -132,7 +131,7 @@ final class ContentCheckReader {
       section.refuse(names.get(ENTRIES_MAX), "more than " + ENTRIES_MAX + " fields");
     }
     for (String name : names) {
-      if (!HEADER_NAME.matcher(name).matches()) {
+      if (!HEADER_NAME.matches(name)) {
         section.refuse(name, "is no name of a header field");
       } else if (OWN_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
         section.refuse(name, "is set by Mailraft; remove it");
@@ -145,7 +144,7 @@ final class ContentCheckReader {
   }
 
   private static String headerValue(String text) {
-    if (!HEADER_VALUE.matcher(text).matches()) {
+    if (!HEADER_VALUE.matches(text)) {
       throw new IllegalArgumentException("expected 1 to 4000 printable ASCII characters");
     }
     return text;
@@ -160,7 +159,7 @@ final class ContentCheckReader {
     }
     for (String name : names) {
       String action = CheckResult.action(name);
-      if (!ACTION.matcher(action).matches()) {
+      if (!ACTION.matches(action)) {
         section.refuse(name, "is no name of an action");
       } else if (!rspamd && !MILTER_ACTIONS.contains(action)) {
         section.refuse(

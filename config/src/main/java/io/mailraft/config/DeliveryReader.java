@@ -1,8 +1,8 @@
 package io.mailraft.config;
 
+import com.google.re2j.Pattern;
 import java.time.Duration;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** Reader of the sections {@code delivery} and {@code dns}. */
 final class DeliveryReader {

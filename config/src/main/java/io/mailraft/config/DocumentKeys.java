@@ -4,7 +4,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
 /**
  * Keys and values of one text, with the format level that each of them requires of the cluster
@@ -73,10 +72,15 @@ public final class DocumentKeys {
   /** Returns the format level of a key or value. */
   static int since(String path) {
     return SINCE.entrySet().stream()
-        .filter(newer -> path.matches(Pattern.quote(newer.getKey()) + "([.=\\[].*)?"))
+        .filter(newer -> isAtOrBelow(path, newer.getKey()))
         .mapToInt(Map.Entry::getValue)
         .max()
         .orElse(0);
+  }
+
+  private static boolean isAtOrBelow(String path, String key) {
+    return path.startsWith(key)
+        && (path.length() == key.length() || ".=[".indexOf(path.charAt(key.length())) >= 0);
   }
 
   /** Adds a key or value that the reader supports. */

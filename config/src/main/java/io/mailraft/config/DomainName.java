@@ -1,7 +1,8 @@
 package io.mailraft.config;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Canonical form of a domain name, used to compare, queue and count: lower case, labels in other
@@ -11,8 +12,8 @@ public final class DomainName {
   private static final int DOMAIN_CHARS_MAX = 253;
   private static final int LABEL_CHARS_MAX = 63;
 
-  /** Full stops of other scripts, which UTS #46 maps to dots. */
-  private static final Pattern DOTS = Pattern.compile("[\u3002\uFF0E\uFF61]");
+  /** Splits at dots, and at the full stops of other scripts that UTS #46 maps to dots. */
+  private static final Splitter LABELS = Splitter.on(CharMatcher.anyOf(".\u3002\uFF0E\uFF61"));
 
   private DomainName() {}
 
@@ -66,7 +67,7 @@ public final class DomainName {
   private static Optional<String> spelled(String text) {
     StringBuilder domain = new StringBuilder(text.length());
     String last = "";
-    for (String label : DOTS.matcher(text).replaceAll(".").split("\\.", -1)) {
+    for (String label : LABELS.split(text)) {
       Optional<String> ascii =
           isAscii(label) ? Optional.of(AsciiCase.lower(label)) : Idna.toALabel(label);
       if (ascii.isEmpty() || !isLabel(ascii.get())) {

@@ -1,8 +1,10 @@
 package io.mailraft.config;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Parser and formatter of durations: {@code 500ms}, {@code 30s}, {@code 5m}, {@code 48h}, {@code
@@ -31,7 +33,7 @@ public final class Durations {
               + " is not a duration; write a whole number with ms, s, m, h or d, like 30s");
     }
     long number = Long.parseLong(matcher.group(1));
-    return switch (matcher.group(2)) {
+    return switch (requireNonNull(matcher.group(2))) {
       case "ms" -> Duration.ofMillis(number);
       case "s" -> Duration.ofSeconds(number);
       case "m" -> Duration.ofMinutes(number);

@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import com.google.common.base.Splitter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -63,7 +64,7 @@ final class EnvironmentSettings {
 
   private Optional<List<String>> path(String variable) {
     String path = "";
-    for (String part : variable.substring(PREFIX.length()).split("_", -1)) {
+    for (String part : Splitter.on('_').split(variable.substring(PREFIX.length()))) {
       Set<String> known = SettingKeys.below(keys, path);
       if (known.contains("*")) {
         refuse(
@@ -89,7 +90,7 @@ final class EnvironmentSettings {
       }
       path = path.isEmpty() ? key.get() : path + "." + key.get();
     }
-    return Optional.of(List.of(path.split("\\.", -1)));
+    return Optional.of(Splitter.on('.').splitToList(path));
   }
 
   private void refuse(String variable, String text) {

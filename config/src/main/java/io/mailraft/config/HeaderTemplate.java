@@ -1,9 +1,12 @@
 package io.mailraft.config;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.util.Arrays;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -14,8 +17,8 @@ import java.util.stream.Collectors;
 public record HeaderTemplate(String text) {
   private static final int CHARS_MAX = 4_000;
 
-  /** Text that is longer than a line (RFC 5322 2.1.1), and cannot be folded. */
-  private static final Pattern UNFOLDABLE = Pattern.compile("\\S{901}");
+  /** Longer text without a space does not fit into a line (RFC 5322 2.1.1). */
+  private static final int WORD_CHARS_MAX = 900;
 
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{([A-Za-z]+)}");
 
@@ -56,7 +59,7 @@ public record HeaderTemplate(String text) {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text) + " contains a line break or another control character");
     }
-    if (UNFOLDABLE.matcher(text).find()) {
+    if (Splitter.on(' ').splitToStream(text).anyMatch(word -> word.length() > WORD_CHARS_MAX)) {
       throw new IllegalArgumentException(
           "has a part of more than 900 characters without a space, which no line can contain");
     }
@@ -82,8 +85,15 @@ public record HeaderTemplate(String text) {
 
   /** Returns the value for a message. */
   public String fill(Function<Placeholder, String> values) {
-    return PLACEHOLDER
-        .matcher(text)
-        .replaceAll(found -> Matcher.quoteReplacement(values.apply(placeholder(found.group(1)))));
+    StringBuilder filled = new StringBuilder();
+    Matcher found = PLACEHOLDER.matcher(text);
+    int end = 0;
+    while (found.find()) {
+      filled
+          .append(text, end, found.start())
+          .append(values.apply(placeholder(requireNonNull(found.group(1)))));
+      end = found.end();
+    }
+    return filled.append(text, end, text.length()).toString();
   }
 }

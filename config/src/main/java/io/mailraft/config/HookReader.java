@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import com.google.re2j.Pattern;
 import io.mailraft.config.HookLimits.OnError;
 import io.mailraft.config.HttpHookConfig.Event;
 import io.mailraft.config.HttpHookConfig.Format;
@@ -10,7 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.regex.Pattern;
 
 /** Reader of the section {@code hooks}. */
 final class HookReader {

@@ -1,20 +1,18 @@
 package io.mailraft.config;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Pattern;
 import java.net.InetAddress;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Syntax checks of host names and address literals. Does no DNS lookups. */
 final class HostNames {
   private static final int NAME_CHARS_MAX = 253;
   private static final Pattern IPV4 =
       Pattern.compile("(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}");
-  private static final Pattern IPV6 = Pattern.compile("[0-9a-fA-F:.]{2,45}");
-  private static final Pattern NAME =
-      Pattern.compile(
-          "[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?"
-              + "(\\.[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?){0,126}");
-  private static final Pattern ENDS_IN_NUMBER = Pattern.compile("(.*\\.)?[0-9]+");
+  private static final TextForm IPV6 = TextForm.of("0-9a-fA-F:.", 2, 45);
+  private static final TextForm LABEL = TextForm.of("A-Za-z0-9_-", 1, 63);
+  private static final TextForm NUMBER = TextForm.digits(NAME_CHARS_MAX);
 
   private HostNames() {}
 
@@ -23,8 +21,7 @@ final class HostNames {
    * any other text.
    */
   static Optional<InetAddress> literal(String text) {
-    boolean shaped =
-        text.indexOf(':') >= 0 ? IPV6.matcher(text).matches() : IPV4.matcher(text).matches();
+    boolean shaped = text.indexOf(':') >= 0 ? IPV6.matches(text) : IPV4.matcher(text).matches();
     if (!shaped) {
       return Optional.empty();
     }
@@ -41,8 +38,11 @@ final class HostNames {
    */
   static boolean isName(String text) {
     return text.length() <= NAME_CHARS_MAX
-        && NAME.matcher(text).matches()
-        && !ENDS_IN_NUMBER.matcher(text).matches();
+        && Splitter.on('.')
+            .splitToStream(text)
+            .allMatch(
+                label -> LABEL.matches(label) && !label.startsWith("-") && !label.endsWith("-"))
+        && !NUMBER.matches(text.substring(text.lastIndexOf('.') + 1));
   }
 
   /** Returns whether the text is a host name or an address literal. */

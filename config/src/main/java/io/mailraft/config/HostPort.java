@@ -1,7 +1,6 @@
 package io.mailraft.config;
 
 import java.net.InetSocketAddress;
-import java.util.regex.Pattern;
 
 /**
  * An address to listen on or to connect to, written {@code host:port} or {@code [v6]:port}.
@@ -11,7 +10,7 @@ import java.util.regex.Pattern;
  */
 public record HostPort(String host, int port) {
 
-  private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
+  private static final TextForm PORT = TextForm.digits(5);
 
   /**
    * Parses an address such as {@code localhost:2525}.
@@ -38,7 +37,7 @@ public record HostPort(String host, int port) {
       throw new IllegalArgumentException(quoted + ": the host is neither a name nor an address");
     }
     String port = text.substring(colon + 1);
-    if (!PORT.matcher(port).matches() || Integer.parseInt(port) > 65535) {
+    if (!PORT.matches(port) || Integer.parseInt(port) > 65535) {
       throw new IllegalArgumentException(quoted + ": the port is not a number in 0 to 65535");
     }
     return new HostPort(host, Integer.parseInt(port));

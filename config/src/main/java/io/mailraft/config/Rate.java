@@ -1,8 +1,10 @@
 package io.mailraft.config;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Maximum number of sends in a period, like {@code 600/minute}.
@@ -30,7 +32,7 @@ public record Rate(int count, Duration period) {
               + " and second, minute, hour or day, like 600/minute");
     }
     Duration period =
-        switch (matcher.group(2)) {
+        switch (requireNonNull(matcher.group(2))) {
           case "second" -> Duration.ofSeconds(1);
           case "minute" -> Duration.ofMinutes(1);
           case "hour" -> Duration.ofHours(1);

@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Reader of the section {@code rewriting}. */
 final class RewritingReader {
@@ -30,7 +29,7 @@ final class RewritingReader {
   private static final String WILDCARD = "*";
 
   /** A field name of RFC 5322, 2.2. */
-  private static final Pattern HEADER_NAME = Pattern.compile("[!-9;-~]{1,100}");
+  private static final TextForm HEADER_NAME = TextForm.of("!-9;-~", 1, 100);
 
   /** Fields that describe the body, or that are removed from each message. */
   private static final Set<String> FIXED_FIELDS =
@@ -172,7 +171,7 @@ final class RewritingReader {
   private static String removed(String text) {
     boolean wildcard = text.endsWith(WILDCARD);
     String name = (wildcard ? text.substring(0, text.length() - 1) : text).toLowerCase(Locale.ROOT);
-    if (!HEADER_NAME.matcher(name).matches() || name.contains(WILDCARD)) {
+    if (!HEADER_NAME.matches(name) || name.contains(WILDCARD)) {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text)
               + " is not the name of a header field, like X-Mailer or X-Internal-*");
@@ -196,7 +195,7 @@ final class RewritingReader {
       section.refuse(names.get(FIELDS_MAX), "more than " + FIELDS_MAX + " fields");
     }
     for (String name : names) {
-      if (!HEADER_NAME.matcher(name).matches()) {
+      if (!HEADER_NAME.matches(name)) {
         section.refuse(name, "is not the name of a header field, like X-Mailer");
       } else if (FIXED_FIELDS.contains(name.toLowerCase(Locale.ROOT))) {
         section.refuse(name, "cannot be changed by a rule");

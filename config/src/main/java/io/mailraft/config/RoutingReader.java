@@ -7,7 +7,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Reader of the routing keys of all zones of one document. Refuses a key that two zones have.
@@ -22,7 +21,7 @@ final class RoutingReader {
   private static final String ORIGIN_ADDRESSES = "originAddresses";
 
   /** A field name of RFC 5322, 2.2. */
-  private static final Pattern HEADER_NAME = Pattern.compile("[!-9;-~]{1,100}");
+  private static final TextForm HEADER_NAME = TextForm.of("!-9;-~", 1, 100);
 
   /** Header fields that are removed before the message is routed. */
   private static final Set<String> REMOVED_HEADERS = Set.of("bcc", "resent-bcc", "x-mailraft-tag");
@@ -94,7 +93,7 @@ final class RoutingReader {
   }
 
   private static void checkName(YamlSection section, String written, String name) {
-    if (!HEADER_NAME.matcher(name).matches()) {
+    if (!HEADER_NAME.matches(name)) {
       section.refuse(written, "a header's name has 1 to 100 printable ASCII characters without :");
     } else if (name.equals(SENDING_ZONE_HEADER)) {
       section.refuse(

@@ -1,6 +1,6 @@
 package io.mailraft.config;
 
-import java.util.regex.Pattern;
+import com.google.re2j.Pattern;
 
 /** Names of stored secrets. */
 final class SecretNames {

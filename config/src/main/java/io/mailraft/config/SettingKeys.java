@@ -1,5 +1,7 @@
 package io.mailraft.config;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -46,7 +48,11 @@ final class SettingKeys {
     String prefix = section.isEmpty() ? "" : section + ".";
     return keys.stream()
         .filter(key -> key.startsWith(prefix) && !key.contains("="))
-        .map(key -> key.substring(prefix.length()).split("[.\\[]", 2)[0])
+        .map(
+            key ->
+                Splitter.on(CharMatcher.anyOf(".["))
+                    .splitToList(key.substring(prefix.length()))
+                    .getFirst())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 }

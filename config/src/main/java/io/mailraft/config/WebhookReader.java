@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import com.google.re2j.Pattern;
 import io.mailraft.config.WebhookConfig.Format;
 import java.net.URI;
 import java.time.Duration;
@@ -7,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Reader of the section {@code webhooks}. */
 final class WebhookReader {

@@ -4,12 +4,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Reader of the section {@code zones}. */
 final class ZoneReader {
   static final String DEFAULT = "default";
-  private static final Pattern NAME = Pattern.compile("[a-z0-9_-]{1,63}");
+  private static final TextForm NAME = TextForm.of("a-z0-9_-", 1, 63);
   private static final int ZONES_MAX = 1000;
   private static final int CONNECTIONS_MAX = 100_000;
   private static final int CONNECTIONS = 50;
@@ -26,7 +25,7 @@ final class ZoneReader {
       section.refuse(names.get(ZONES_MAX), "more than " + ZONES_MAX + " zones");
     }
     for (String name : names) {
-      if (!NAME.matcher(name).matches()) {
+      if (!NAME.matches(name)) {
         section.refuse(name, "a zone's name has 1 to 63 characters (a-z, 0-9, -, _)");
       }
       zones.put(name, zone(name, section.section(name), routing, pools));

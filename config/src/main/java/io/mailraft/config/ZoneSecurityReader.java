@@ -2,11 +2,10 @@ package io.mailraft.config;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Reader of the keys of a zone that protect its connections. */
 final class ZoneSecurityReader {
-  private static final Pattern FINGERPRINT = Pattern.compile("[0-9a-f]{64}");
+  private static final TextForm FINGERPRINT = TextForm.of("0-9a-f", 64, 64);
   private static final int USER_CHARS_MAX = 256;
 
   private ZoneSecurityReader() {}
@@ -70,7 +69,7 @@ final class ZoneSecurityReader {
   /** Parses a fingerprint in the format of openssl, with or without colons. */
   private static String fingerprint(String text) {
     String hex = AsciiCase.lower(text.replace(":", ""));
-    if (!FINGERPRINT.matcher(hex).matches()) {
+    if (!FINGERPRINT.matches(hex)) {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text) + " is not a SHA-256 fingerprint of 64 hex digits");
     }

@@ -1,10 +1,10 @@
 package io.mailraft.delivery;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * An SMTP reply of a host, or this node's own reason in the same form.

@@ -9,6 +9,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +24,7 @@ final class FailureText {
    * is often only the file name.
    */
   static String of(Throwable failure) {
-    String message = String.valueOf(failure.getMessage()).strip().replaceAll("\\s*\\R\\s*", " ");
+    String message = oneLine(String.valueOf(failure.getMessage()));
     return switch (failure) {
       case AccessDeniedException e -> message + ": permission denied";
       case FileAlreadyExistsException e -> message + ": exists and is not a directory";
@@ -41,9 +42,7 @@ final class FailureText {
   static String of(Throwable failure, MailraftConfig config, Optional<Path> configFile) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CorruptStoreException damaged) {
-        return damaged.damage().strip().replaceAll("\\s*\\R\\s*", " ")
-            + "; "
-            + remedy(config, configFile);
+        return oneLine(damaged.damage()) + "; " + remedy(config, configFile);
       }
     }
     return of(failure);
@@ -70,5 +69,12 @@ final class FailureText {
         + " from a backup, or move "
         + data
         + " away to start with an empty queue (its mail is then lost)";
+  }
+
+  private static String oneLine(String text) {
+    return text.lines()
+        .map(String::strip)
+        .filter(line -> !line.isEmpty())
+        .collect(Collectors.joining(" "));
   }
 }

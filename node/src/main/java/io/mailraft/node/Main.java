@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -117,17 +118,17 @@ public final class Main {
       out.println("mailraft " + Version.text());
       return OK;
     }
-    boolean asksHelp = List.of(args).stream().anyMatch(arg -> arg.matches("-h|--help"));
+    boolean asksHelp = List.of(args).stream().anyMatch(Set.of("-h", "--help")::contains);
     boolean isJoin = args.length >= 2 && args[0].equals("node") && args[1].equals("join");
     boolean isRecover = args.length >= 2 && args[0].equals("node") && args[1].equals("recover");
-    if (asksHelp && args[0].matches("start|node")) {
+    if (asksHelp && Set.of("start", "node").contains(args[0])) {
       out.print(
           args[0].equals("start")
               ? HELP
               : isJoin ? JoinCommand.HELP : isRecover ? RecoverCommand.HELP : REJOIN_HELP);
       return OK;
     }
-    if (args.length >= 1 && args[0].matches("account|user")) {
+    if (args.length >= 1 && Set.of("account", "user").contains(args[0])) {
       return UsersFileCommand.run(
           List.of(args).subList(1, args.length),
           System.in,

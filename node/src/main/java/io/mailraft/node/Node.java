@@ -1,5 +1,9 @@
 package io.mailraft.node;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.ClusterDocumentSettings;
@@ -120,8 +124,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -798,7 +800,7 @@ final class Node implements AutoCloseable {
     int index = parts.group(1) == null ? 0 : Integer.parseInt(parts.group(1));
     return index < Math.min(config.smtp().size(), next.size())
         && next.get(index).name().equals(config.smtp().get(index).name())
-        && smtp.get(index).change(parts.group(2), next.get(index));
+        && smtp.get(index).change(requireNonNull(parts.group(2)), next.get(index));
   }
 
   /** Returns whether the cluster supports a change of addresses without a restart. */

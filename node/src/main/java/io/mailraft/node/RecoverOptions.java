@@ -1,5 +1,7 @@
 package io.mailraft.node;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +25,12 @@ record RecoverOptions(Set<String> without, boolean suspend, NodeOptions node) {
     List<String> rest = new ArrayList<>(arguments);
     Set<String> without = new TreeSet<>();
     JoinOptions.take("--without", rest)
-        .ifPresent(names -> without.addAll(List.of(names.strip().split("[, ]+"))));
+        .ifPresent(
+            names ->
+                without.addAll(
+                    Splitter.on(CharMatcher.anyOf(", "))
+                        .omitEmptyStrings()
+                        .splitToList(names.strip())));
     boolean suspend = rest.remove("--suspend");
     if (suspend && without.isEmpty()) {
       throw new IllegalArgumentException("--suspend needs --without");

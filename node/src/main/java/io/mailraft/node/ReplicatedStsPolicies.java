@@ -1,5 +1,7 @@
 package io.mailraft.node;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.delivery.tls.StsPolicyStore;
@@ -48,11 +50,13 @@ final class ReplicatedStsPolicies implements StsPolicyStore {
   }
 
   private static Optional<Stored> parse(String domain, ByteString value) {
-    String[] parts = value.toStringUtf8().split("[ \n]", 3);
+    List<String> parts =
+        Splitter.on(CharMatcher.anyOf(" \n")).limit(3).splitToList(value.toStringUtf8());
     try {
       return Optional.of(
-          new Stored(parts[0], parts[2], Instant.ofEpochMilli(Long.parseLong(parts[1]))));
-    } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
+          new Stored(
+              parts.get(0), parts.get(2), Instant.ofEpochMilli(Long.parseLong(parts.get(1)))));
+    } catch (NumberFormatException | IndexOutOfBoundsException e) {
       LOG.warn("stored MTA-STS policy is unreadable domain={}", domain, e);
       return Optional.empty();
     }

@@ -57,11 +57,24 @@ public sealed interface Decision {
       if (code < 400 || code > 599) {
         throw new IllegalArgumentException("reply code " + code + ": expected 400 to 599");
       }
-      if (!enhancedCode.matches("[45](\\.[0-9]{1,3}){2}")
-          || enhancedCode.charAt(0) - '0' != code / 100) {
+      if (!isEnhancedCode(enhancedCode, code / 100)) {
         throw new IllegalArgumentException(
             "enhanced status code " + enhancedCode + " does not fit reply code " + code);
       }
+    }
+
+    private static boolean isEnhancedCode(String text, int replyClass) {
+      int dot = text.lastIndexOf('.');
+      return text.startsWith(replyClass + ".")
+          && dot > 1
+          && isNumber(text.substring(2, dot))
+          && isNumber(text.substring(dot + 1));
+    }
+
+    private static boolean isNumber(String text) {
+      return !text.isEmpty()
+          && text.length() <= 3
+          && text.chars().allMatch(c -> c >= '0' && c <= '9');
     }
   }
 

@@ -1,10 +1,11 @@
 package io.mailraft.queue;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.queue.shard.TimelineReader.Position;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -28,7 +29,7 @@ public record EventCursor(List<Position> shards) {
    */
   public static EventCursor parse(String text) {
     List<Position> positions = new ArrayList<>();
-    for (String part : text.split("-", SHARDS_MAX + 1)) {
+    for (String part : Splitter.on('-').split(text)) {
       Matcher matcher = POSITION.matcher(part);
       if (!matcher.matches() || positions.size() >= SHARDS_MAX) {
         throw new IllegalArgumentException(

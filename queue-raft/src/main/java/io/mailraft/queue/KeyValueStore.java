@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.WriteEntries;
+import io.mailraft.config.TextForm;
 import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.KeyValueTable;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 
 /**
  * Replicated key-value store in the control group, for small state of the cluster that changes
@@ -39,7 +39,7 @@ public final class KeyValueStore {
   /** Attempts of {@link #update} while other writers change the same entry. */
   private static final int ATTEMPTS = 20;
 
-  private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9-]{1,64}");
+  private static final TextForm NAMESPACE = TextForm.of("a-z0-9-", 1, 64);
 
   private final LeaderClient client;
   private final ControlStateMachine stateMachine;
@@ -110,7 +110,7 @@ public final class KeyValueStore {
   static void check(WriteEntries write) {
     long bytes = 0;
     for (EntryChange change : write.getChangesList()) {
-      if (!NAMESPACE.matcher(change.getNamespace()).matches()) {
+      if (!NAMESPACE.matches(change.getNamespace())) {
         throw new IllegalArgumentException(
             "invalid namespace of the key-value store: " + change.getNamespace());
       }

@@ -1,12 +1,15 @@
 package io.mailraft.queue;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import io.mailraft.config.TextForm;
 import io.mailraft.queue.shard.ShardReader;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Cursor of a list of deliveries. Clients pass its text form back to get the next page.
@@ -17,14 +20,16 @@ import java.util.regex.Pattern;
  */
 @SuppressWarnings("ArrayRecordComponent") // Cursors are never compared.
 record ListCursor(Optional<Range> range, byte[] key, long skip) {
-  private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
+  private static final TextForm NUMBER = TextForm.digits(18);
 
   /**
    * Text form, which needs no escaping in a URL: {@code s}, the shard number, the first letter of
    * the kind, the key in Base64, and optionally {@code ~} and the number of rows to skip.
    */
   private static final Pattern CURSOR =
-      Pattern.compile("s([0-9]{1,3})([cqd])([A-Za-z0-9_-]{0,1024})(?:~([0-9]{1,18}))?");
+      Pattern.compile("s([0-9]{1,3})([cqd])([A-Za-z0-9_-]*)(?:~([0-9]{1,18}))?");
+
+  private static final int KEY_CHARS_MAX = 1024;
 
   /** Kind of the rows in a part of a list. */
   enum Kind {
@@ -74,16 +79,18 @@ record ListCursor(Optional<Range> range, byte[] key, long skip) {
     if (text.isEmpty()) {
       return new ListCursor(Optional.empty(), ShardReader.first(), 0);
     }
-    if (NUMBER.matcher(text).matches()) {
+    if (NUMBER.matches(text)) {
       return new ListCursor(Optional.empty(), ShardReader.first(), skip(text));
     }
     Matcher matcher = CURSOR.matcher(text);
-    if (!matcher.matches()) {
+    if (!matcher.matches() || requireNonNull(matcher.group(3)).length() > KEY_CHARS_MAX) {
       throw new IllegalArgumentException(
           "start: '" + text + "' is neither a number of rows nor the 'next' value of a page");
     }
     Range range =
-        new Range(Kind.of(matcher.group(2).charAt(0)), Integer.parseInt(matcher.group(1)));
+        new Range(
+            Kind.of(requireNonNull(matcher.group(2)).charAt(0)),
+            Integer.parseInt(matcher.group(1)));
     String skip = matcher.group(4);
     return new ListCursor(
         Optional.of(range),

@@ -1,10 +1,10 @@
 package io.mailraft.router;
 
+import com.google.re2j.Pattern;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.DomainName;
 import java.net.InetAddress;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Domains of mail addresses.

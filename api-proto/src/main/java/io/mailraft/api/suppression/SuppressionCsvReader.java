@@ -173,14 +173,19 @@ public final class SuppressionCsvReader implements AutoCloseable {
    * @throws DateTimeException if the text is none of these
    */
   public static long millis(String text) {
-    if (text.matches("[0-9]{9,11}")) {
+    if (text.length() >= 9
+        && text.length() <= 11
+        && text.chars().allMatch(c -> c >= '0' && c <= '9')) {
       return Long.parseLong(text) * 1000;
     }
     if (text.length() == "2026-01-31".length()) {
       return LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant().toEpochMilli();
     }
     String iso = text.replace(' ', 'T');
-    return iso.matches(".*(Z|[+-][0-9]{2}:?[0-9]{2})")
+    boolean hasOffset =
+        iso.endsWith("Z")
+            || Math.max(iso.lastIndexOf('+'), iso.lastIndexOf('-')) > iso.indexOf('T');
+    return hasOffset
         ? Instant.parse(iso).toEpochMilli()
         : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC).toEpochMilli();
   }

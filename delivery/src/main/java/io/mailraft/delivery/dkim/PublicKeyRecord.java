@@ -1,5 +1,7 @@
 package io.mailraft.delivery.dkim;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import java.security.PublicKey;
 import java.util.Arrays;
 import java.util.Base64;
@@ -35,10 +37,10 @@ public final class PublicKeyRecord {
    * record. A revoked key has an empty text.
    */
   public static Optional<String> publicKey(String record) {
-    for (String tag : record.split(";", -1)) {
+    for (String tag : Splitter.on(';').split(record)) {
       int equals = tag.indexOf('=');
       if (equals > 0 && tag.substring(0, equals).strip().equals("p")) {
-        return Optional.of(tag.substring(equals + 1).replaceAll("\\s", ""));
+        return Optional.of(CharMatcher.whitespace().removeFrom(tag.substring(equals + 1)));
       }
     }
     return Optional.empty();

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.smtp;
 
+import com.google.common.base.Splitter;
 import io.mailraft.delivery.SmtpReply;
 import java.util.List;
 import java.util.Locale;
@@ -37,8 +38,9 @@ record EhloCapabilities(
     long sizeMax = 0;
     List<String> authentication = List.of();
     for (String line : ehlo.lines().subList(1, ehlo.lines().size())) {
-      String[] words = line.strip().toUpperCase(Locale.ROOT).split(" +", 3);
-      switch (words[0]) {
+      List<String> words =
+          Splitter.on(' ').omitEmptyStrings().splitToList(line.strip().toUpperCase(Locale.ROOT));
+      switch (words.isEmpty() ? "" : words.getFirst()) {
         case "PIPELINING" -> pipelining = true;
         case "8BITMIME" -> eightBitMime = true;
         case "SMTPUTF8" -> smtpUtf8 = true;
@@ -46,10 +48,9 @@ record EhloCapabilities(
         case "DSN" -> dsn = true;
         case "SIZE" -> {
           size = true;
-          sizeMax = words.length > 1 ? bytes(words[1]) : 0;
+          sizeMax = words.size() > 1 ? bytes(words.get(1)) : 0;
         }
-        case "AUTH" ->
-            authentication = List.of(line.strip().toUpperCase(Locale.ROOT).split(" +", -1));
+        case "AUTH" -> authentication = words;
         default -> {
           // An extension that this client does not use.
         }

@@ -1,13 +1,14 @@
 package io.mailraft.delivery.tls;
 
+import com.google.common.base.Splitter;
 import io.mailraft.config.AsciiCase;
+import io.mailraft.config.TextForm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * MTA-STS policy of a recipient domain (RFC 8461 3.2).
@@ -18,8 +19,8 @@ import java.util.regex.Pattern;
  */
 public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
   private static final String VERSION = "STSv1";
-  private static final Pattern ID = Pattern.compile("[A-Za-z0-9]{1,32}");
-  private static final Pattern SECONDS = Pattern.compile("[0-9]{1,10}");
+  private static final TextForm ID = TextForm.of("A-Za-z0-9", 1, 32);
+  private static final TextForm SECONDS = TextForm.digits(10);
   private static final long MAX_AGE_SECONDS_MAX = 31_557_600;
 
   /** What happens if a host does not satisfy the policy. */
@@ -45,7 +46,7 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
   public static StsPolicy parse(String text) {
     Map<String, String> values = new HashMap<>();
     List<String> hosts = new ArrayList<>();
-    for (String line : text.split("\r?\n", -1)) {
+    for (String line : Splitter.on('\n').trimResults().split(text)) {
       int colon = line.indexOf(':');
       if (colon > 0) {
         String key = line.substring(0, colon).strip();
@@ -68,7 +69,7 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
           default -> throw new IllegalArgumentException("mode is not enforce, testing or none");
         };
     String seconds = values.getOrDefault("max_age", "");
-    if (!SECONDS.matcher(seconds).matches()) {
+    if (!SECONDS.matches(seconds)) {
       throw new IllegalArgumentException("max_age is not a number of seconds");
     }
     if (hosts.isEmpty() && mode != Mode.NONE) {
@@ -100,7 +101,7 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
    * such a record.
    */
   static Optional<String> id(String txtRecord) {
-    List<String> fields = List.of(txtRecord.split(";", -1));
+    List<String> fields = Splitter.on(';').splitToList(txtRecord);
     if (!fields.getFirst().strip().equals("v=" + VERSION)) {
       return Optional.empty();
     }
@@ -108,7 +109,7 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
         .map(String::strip)
         .filter(field -> field.startsWith("id="))
         .map(field -> field.substring("id=".length()))
-        .filter(id -> ID.matcher(id).matches())
+        .filter(id -> ID.matches(id))
         .findFirst();
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.trace;
 
+import com.google.common.base.Splitter;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.trace.TracedLine.Direction;
 import io.netty.buffer.ByteBuf;
@@ -93,14 +94,14 @@ final class TraceHandler extends ChannelDuplexHandler {
   /** Returns the mechanism of a line that belongs to a login, and remembers its secrets. */
   private String withoutSecret(ByteBuf line) {
     String text = line.toString(StandardCharsets.US_ASCII).strip();
-    List<String> words = List.of(text.split(" ", -1));
+    List<String> words = Splitter.on(' ').splitToList(text);
     boolean command = words.getFirst().equals("AUTH") && words.size() > 1;
     String secret = words.getLast();
     if (!command || words.size() > 2) {
       secrets.add(secret);
       try {
         byte[] decoded = Base64.getDecoder().decode(secret);
-        secrets.addAll(List.of(new String(decoded, StandardCharsets.UTF_8).split("\0", -1)));
+        secrets.addAll(Splitter.on('\0').splitToList(new String(decoded, StandardCharsets.UTF_8)));
       } catch (IllegalArgumentException e) {
         // Not in base64, so the text itself is the secret.
         secrets.add(text);

@@ -1,12 +1,17 @@
 package io.mailraft.node.admin;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.api.AnnotationsProto;
 import com.google.api.HttpRule;
+import com.google.common.base.CaseFormat;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.Message;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.AddShardsRequest;
 import io.mailraft.api.admin.AddSuppressionsRequest;
@@ -32,8 +37,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -186,7 +189,7 @@ record AuditedChange(String action, String target, String settings, String reaso
 
   /** Returns the words of a method name: {@code apply document} for {@code ApplyDocument}. */
   static String words(String method) {
-    return method.replaceAll("(?<=[a-z])(?=[A-Z])", " ").toLowerCase(Locale.ROOT);
+    return CaseFormat.UPPER_CAMEL.to(CaseFormat.LOWER_HYPHEN, method).replace('-', ' ');
   }
 
   private static String target(AuditLog.Entry call) {
@@ -211,7 +214,7 @@ record AuditedChange(String action, String target, String settings, String reaso
         Matcher names =
             VARIABLE.matcher(path(found.getOptions().getExtension(AnnotationsProto.http)));
         while (names.find()) {
-          values.add(text(request, names.group(1)));
+          values.add(text(request, requireNonNull(names.group(1))));
         }
       }
     }

@@ -6,8 +6,8 @@ import com.github.difflib.algorithm.DiffAlgorithmListener;
 import com.github.difflib.patch.ChangeDelta;
 import com.github.difflib.patch.Chunk;
 import com.github.difflib.patch.Patch;
+import com.google.common.base.Splitter;
 import io.mailraft.delivery.compute.ComputePool;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -73,7 +73,7 @@ final class DocumentDiff {
 
   private static List<String> lines(String text) {
     String body = text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;
-    return body.isEmpty() ? List.of() : Arrays.asList(body.split("\n", -1));
+    return body.isEmpty() ? List.of() : Splitter.on('\n').splitToList(body);
   }
 
   private static Patch<String> patch(List<String> from, List<String> to) {

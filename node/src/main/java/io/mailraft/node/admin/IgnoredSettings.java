@@ -1,5 +1,6 @@
 package io.mailraft.node.admin;
 
+import com.google.common.base.Splitter;
 import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigException;
@@ -85,7 +86,8 @@ public final class IgnoredSettings {
       Map<String, String> others) {
     Optional<String> zone =
         key.startsWith(ZONES)
-            ? Optional.of(key.substring(ZONES.length()).split("\\.", 2)[0])
+            ? Optional.of(
+                Splitter.on('.').limit(2).splitToList(key.substring(ZONES.length())).getFirst())
             : Optional.empty();
     if (zone.isPresent() && !document.zones().containsKey(zone.get())) {
       return ZONES + zone.get() + ": only in the file";

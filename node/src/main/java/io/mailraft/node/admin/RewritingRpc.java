@@ -40,13 +40,11 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /** Handler of {@code mailraft config test-rewriting}. */
 public final class RewritingRpc {
   private static final int MESSAGE_BYTES_MAX = 4 << 20;
   private static final String PROTOCOL = "LOCAL";
-  private static final Pattern LINE_END = Pattern.compile("\r?\n");
 
   private final SmtpConfig listener;
   private final Supplier<Optional<ClusterDocumentSettings>> current;
@@ -155,9 +153,11 @@ public final class RewritingRpc {
             () -> hooks.apply(document, forwarding));
     // Files often have the line ends of the system.
     byte[] content =
-        LINE_END
-            .matcher(request.getMessage().toString(StandardCharsets.ISO_8859_1))
-            .replaceAll("\r\n")
+        request
+            .getMessage()
+            .toString(StandardCharsets.ISO_8859_1)
+            .replace("\r\n", "\n")
+            .replace("\n", "\r\n")
             .getBytes(StandardCharsets.ISO_8859_1);
     try (HeapReservation share = heap.share(listener.name());
         IncomingMessage message =

@@ -1,5 +1,6 @@
 package io.mailraft.node.admin;
 
+import com.google.re2j.Pattern;
 import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.RouteRequest;
@@ -19,7 +20,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**

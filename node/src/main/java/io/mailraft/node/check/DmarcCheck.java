@@ -1,5 +1,6 @@
 package io.mailraft.node.check;
 
+import com.google.common.base.Splitter;
 import io.mailraft.node.check.DnsLookups.RecordType;
 import java.util.HashMap;
 import java.util.List;
@@ -114,7 +115,7 @@ final class DmarcCheck {
 
   private static Map<String, String> tags(String record) {
     Map<String, String> tags = new HashMap<>();
-    for (String tag : record.split(";", -1)) {
+    for (String tag : Splitter.on(';').split(record)) {
       int equals = tag.indexOf('=');
       if (equals > 0) {
         tags.put(

@@ -1,10 +1,10 @@
 package io.mailraft.node.check;
 
+import com.google.re2j.Pattern;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.node.mime.HeaderList;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** Check of the header fields that large receivers require of bulk senders. */
 final class HeaderCheck {

@@ -1,5 +1,6 @@
 package io.mailraft.node.check;
 
+import com.google.common.base.Splitter;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.node.check.DnsLookups.RecordType;
@@ -95,8 +96,8 @@ final class SpfEvaluation {
 
   /** Returns whether a name is a domain name with several labels. */
   private static boolean isValid(String domain) {
-    String[] labels = domain.split("\\.", -1);
-    boolean valid = labels.length > 1 && domain.length() <= NAME_CHARS_MAX;
+    List<String> labels = Splitter.on('.').splitToList(domain);
+    boolean valid = labels.size() > 1 && domain.length() <= NAME_CHARS_MAX;
     for (String label : labels) {
       valid &= !label.isEmpty() && label.length() <= LABEL_CHARS_MAX;
     }

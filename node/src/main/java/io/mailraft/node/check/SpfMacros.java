@@ -1,13 +1,15 @@
 package io.mailraft.node.check;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Expansion of macros in the domains of an SPF record (RFC 7208 7).
@@ -51,24 +53,25 @@ record SpfMacros(InetAddress client, String sender, String helo) {
       }
     }
     String name = expanded.append(text, end, text.length()).toString();
-    while (name.length() > NAME_CHARS_MAX && name.indexOf('.') >= 0) {
-      name = name.substring(name.indexOf('.') + 1);
+    if (name.length() > NAME_CHARS_MAX) {
+      int dot = name.indexOf('.', name.length() - NAME_CHARS_MAX - 1);
+      name = name.substring((dot < 0 ? name.lastIndexOf('.') : dot) + 1);
     }
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }
 
   private String transformed(Matcher macro, String domain, ClientName clientName)
       throws SpfException {
-    char letter = macro.group(1).charAt(0);
-    String delimiters = macro.group(4).isEmpty() ? "." : macro.group(4);
+    char letter = requireNonNull(macro.group(1)).charAt(0);
+    String delimiters =
+        requireNonNull(macro.group(4)).isEmpty() ? "." : requireNonNull(macro.group(4));
     List<String> parts =
-        Arrays.asList(
-            value(Character.toLowerCase(letter), domain, clientName)
-                .split("[" + Pattern.quote(delimiters) + "]", -1));
-    if (!macro.group(3).isEmpty()) {
-      Collections.reverse(parts);
+        Splitter.on(CharMatcher.anyOf(delimiters))
+            .splitToList(value(Character.toLowerCase(letter), domain, clientName));
+    if (!requireNonNull(macro.group(3)).isEmpty()) {
+      parts = parts.reversed();
     }
-    if (!macro.group(2).isEmpty()) {
+    if (!requireNonNull(macro.group(2)).isEmpty()) {
       int kept = macro.group(2).length() > 4 ? 10_000 : Integer.parseInt(macro.group(2));
       if (kept == 0) {
         throw SpfException.permanent("the macro '" + macro.group() + "' keeps no labels");

@@ -1,12 +1,15 @@
 package io.mailraft.node.check;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Parsed SPF record (RFC 7208 4.6.1 and 12).
@@ -21,7 +24,7 @@ record SpfRecord(List<Directive> directives, Optional<String> redirect) {
   private static final String MACRO = "%\\{[slodiphvSLODIPHV][0-9]*[rR]?[-.+,/_=]*}|%%|%_|%-";
 
   private static final String ANY_MACRO =
-      "%\\{[a-zA-Z&&[slodiphcrtvSLODIPHCRTV]][0-9]*[rR]?[-.+,/_=]*}|%%|%_|%-";
+      "%\\{[slodiphcrtvSLODIPHCRTV][0-9]*[rR]?[-.+,/_=]*}|%%|%_|%-";
 
   /** Domain with macros. It ends in a macro or in a label that is not a number. */
   private static final Pattern DOMAIN =
@@ -36,6 +39,7 @@ record SpfRecord(List<Directive> directives, Optional<String> redirect) {
   private static final Pattern MODIFIER = Pattern.compile("([A-Za-z][A-Za-z0-9_.-]*)=(.*)");
   private static final Pattern MECHANISM =
       Pattern.compile("([-+?~]?)([A-Za-z][A-Za-z0-9_.-]*)(?::(.*?))?((?:/[0-9]+)?(?://[0-9]+)?)");
+  private static final Pattern PREFIX = Pattern.compile("(?:/(?:0|[1-9][0-9]{0,2}))?");
   private static final Pattern PREFIXES =
       Pattern.compile("(?:/(0|[1-9][0-9]?))?(?://(0|[1-9][0-9]{0,2}))?");
 
@@ -85,7 +89,7 @@ record SpfRecord(List<Directive> directives, Optional<String> redirect) {
     List<Directive> directives = new ArrayList<>();
     Optional<String> redirect = Optional.empty();
     boolean explained = false;
-    for (String term : text.substring(VERSION.length()).split(" ", -1)) {
+    for (String term : Splitter.on(' ').split(text.substring(VERSION.length()))) {
       if (term.isEmpty()) {
         continue;
       }
@@ -94,8 +98,8 @@ record SpfRecord(List<Directive> directives, Optional<String> redirect) {
         directives.add(directive(term));
         continue;
       }
-      String value = modifier.group(2);
-      switch (modifier.group(1).toLowerCase(Locale.ROOT)) {
+      String value = requireNonNull(modifier.group(2));
+      switch (requireNonNull(modifier.group(1)).toLowerCase(Locale.ROOT)) {
         case "redirect" -> {
           require(redirect.isEmpty(), term, "occurs twice");
           redirect = Optional.of(domain(term, value));
@@ -126,16 +130,17 @@ record SpfRecord(List<Directive> directives, Optional<String> redirect) {
     Matcher parts = MECHANISM.matcher(term);
     require(parts.matches(), term, "is invalid");
     SpfResult result =
-        switch (parts.group(1)) {
+        switch (requireNonNull(parts.group(1))) {
           case "-" -> SpfResult.FAIL;
           case "~" -> SpfResult.SOFTFAIL;
           case "?" -> SpfResult.NEUTRAL;
           default -> SpfResult.PASS;
         };
     Optional<String> value = Optional.ofNullable(parts.group(3));
-    String prefixes = parts.group(4);
+    String prefixes = requireNonNull(parts.group(4));
     return new Directive(
-        result, mechanism(term, parts.group(2).toLowerCase(Locale.ROOT), value, prefixes));
+        result,
+        mechanism(term, requireNonNull(parts.group(2)).toLowerCase(Locale.ROOT), value, prefixes));
   }
 
   private static Mechanism mechanism(
@@ -185,7 +190,7 @@ record SpfRecord(List<Directive> directives, Optional<String> redirect) {
             .filter(
                 ip -> ip.getAddress().length == bytes || (bytes == 16 && address.contains(":")));
     require(literal.isPresent(), term, "has an invalid address");
-    require(prefixes.matches("(?:/(?:0|[1-9][0-9]{0,2}))?"), term, "has an invalid prefix length");
+    require(PREFIX.matches(prefixes), term, "has an invalid prefix length");
     int prefix = prefixes.isEmpty() ? bytes * 8 : Integer.parseInt(prefixes.substring(1));
     require(prefix <= bytes * 8, term, "has an invalid prefix length");
     return new Mechanism.Ip(literal.get(), prefix);

@@ -1,5 +1,9 @@
 package io.mailraft.node.dkim;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
 import java.io.ByteArrayOutputStream;
@@ -15,8 +19,6 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
 
 /**
@@ -36,7 +38,7 @@ record DkimKeyPair(KeyAlgorithm algorithm, byte[] privateKey, String record) {
   private static final int ED25519_BYTES = 32;
 
   private static final Pattern PEM =
-      Pattern.compile("-----BEGIN ([A-Z0-9 ]*PRIVATE KEY)-----([^-]*)-----END \\1-----");
+      Pattern.compile("-----BEGIN ([A-Z0-9 ]*PRIVATE KEY)-----([^-]*)-----END ([A-Z0-9 ]+)-----");
 
   /** Begin of a PKCS#8 structure for RSA: version 0, algorithm rsaEncryption with NULL. */
   private static final byte[] RSA_PKCS8 =
@@ -70,7 +72,7 @@ record DkimKeyPair(KeyAlgorithm algorithm, byte[] privateKey, String record) {
    */
   static DkimKeyPair parse(String pem) {
     Matcher matcher = PEM.matcher(pem);
-    if (!matcher.find()) {
+    if (!matcher.find() || !requireNonNull(matcher.group(1)).equals(matcher.group(3))) {
       throw new IllegalArgumentException("no private key in PEM format found");
     }
     byte[] encoded;
@@ -82,7 +84,7 @@ record DkimKeyPair(KeyAlgorithm algorithm, byte[] privateKey, String record) {
     return switch (matcher.group(1)) {
       case "PRIVATE KEY" -> ofPkcs8(encoded);
       case "RSA PRIVATE KEY" -> {
-        if (matcher.group(2).contains("ENCRYPTED")) {
+        if (requireNonNull(matcher.group(2)).contains("ENCRYPTED")) {
           throw new IllegalArgumentException("the private key is encrypted; decrypt it first");
         }
         yield ofPkcs8(der(0x30, RSA_PKCS8, der(0x04, encoded)));

@@ -1,9 +1,11 @@
 package io.mailraft.node.hook;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.io.Serial;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Thrown if a hook refuses a message or is unavailable. The client gets the text of the exception.
@@ -41,7 +43,7 @@ public final class HookException extends Exception {
     String plain = plain(text);
     Matcher parts = CODED_TEXT.matcher(plain);
     Optional<String> enhanced =
-        parts.lookingAt() ? Optional.of(parts.group("enhanced")) : Optional.empty();
+        parts.lookingAt() ? Optional.of(requireNonNull(parts.group("enhanced"))) : Optional.empty();
     int reply = code;
     if (code == 0 && enhanced.isPresent()) {
       reply =

@@ -98,7 +98,7 @@ public record ScriptTrial(
   private static HookMessage message(Client client, Sample sample) {
     HeaderSectionFilter filter = new HeaderSectionFilter(HEADER_BYTES_MAX);
     byte[] section =
-        (sample.headers().strip().replaceAll("\r?\n", "\r\n") + "\r\n\r\n")
+        (sample.headers().strip().replace("\r\n", "\n").replace("\n", "\r\n") + "\r\n\r\n")
             .getBytes(StandardCharsets.UTF_8);
     filter.accept(section, 0, section.length);
     // The wall clock is right here: a Date field is added if the sample has none.

@@ -1,5 +1,9 @@
 package io.mailraft.node.http;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import io.mailraft.config.TextForm;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -9,8 +13,6 @@ import io.netty.handler.ssl.ApplicationProtocolNegotiationHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Filter that rejects HTTP/1 requests whose length or host is ambiguous (RFC 9112 11.2). A proxy in
@@ -27,10 +29,10 @@ final class FramingCheck extends ByteToMessageDecoder {
 
   private static final int LINE_BYTES_MAX = 4 << 10;
   private static final int HTTP2_PREFACE = 0x50524920; // "PRI "
-  private static final Pattern REQUEST_LINE =
-      Pattern.compile("[!-~]+ [^ \\p{Cntrl}]+ HTTP/1\\.([01])");
-  private static final Pattern FIELD =
-      Pattern.compile("([!#$%&'*+.^_`|~0-9A-Za-z-]+):[ \\t]*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*)");
+  private static final TextForm METHOD = TextForm.of("!-~", 1, HEAD_BYTES_MAX);
+  private static final TextForm TARGET = TextForm.of("!-~\u0080-\u00ff", 1, HEAD_BYTES_MAX);
+  private static final TextForm NAME = TextForm.of("!#$%&'*+.^_`|~0-9A-Za-z-", 1, HEAD_BYTES_MAX);
+  private static final TextForm VALUE = TextForm.of("\t -~\u0080-\u00ff", 0, HEAD_BYTES_MAX);
 
   /**
    * Header field that this handler disables by renaming it. After an upgrade to HTTP/2, a proxy in
@@ -38,7 +40,7 @@ final class FramingCheck extends ByteToMessageDecoder {
    */
   private static final String UPGRADE = "upgrade:";
 
-  private static final Pattern LENGTH = Pattern.compile("[0-9]{1,18}");
+  private static final TextForm LENGTH = TextForm.digits(18);
   private static final Pattern CHUNK =
       Pattern.compile("([0-9A-Fa-f]{1,15})[ \\t]*(;[^\"\\x00-\\x08\\x0a-\\x1f\\x7f]*)?");
   private static final byte[] BAD_HEAD = ascii("GET / HTTP/1.1\r\n: ambiguous\r\n\r\n");
@@ -76,21 +78,25 @@ final class FramingCheck extends ByteToMessageDecoder {
     /** Adds a line. Returns false if the line is malformed or ambiguous. */
     boolean add(String line) {
       if (!hasRequestLine) {
-        Matcher request = REQUEST_LINE.matcher(line);
-        hasRequestLine = request.matches();
-        http10 = hasRequestLine && request.group(1).equals("0");
+        List<String> words = Splitter.on(' ').limit(3).splitToList(line);
+        http10 = words.getLast().equals("HTTP/1.0");
+        hasRequestLine =
+            words.size() == 3
+                && METHOD.matches(words.get(0))
+                && TARGET.matches(words.get(1))
+                && (http10 || words.getLast().equals("HTTP/1.1"));
         return hasRequestLine;
       }
-      Matcher field = FIELD.matcher(line);
-      if (!field.matches()) {
+      if (!isField(line)) {
         return false;
       }
-      String value = field.group(2).strip();
-      switch (field.group(1).toLowerCase(Locale.ROOT)) {
+      int colon = line.indexOf(':');
+      String value = line.substring(colon + 1).strip();
+      switch (line.substring(0, colon).toLowerCase(Locale.ROOT)) {
         case "host" -> hosts++;
         case "content-length" -> {
           lengths++;
-          if (!LENGTH.matcher(value).matches()) {
+          if (!LENGTH.matches(value)) {
             return false;
           }
           length = Long.parseLong(value);
@@ -236,7 +242,7 @@ final class FramingCheck extends ByteToMessageDecoder {
     }
     if (state == State.TRAILERS) {
       state = line.isEmpty() ? State.HEAD : State.TRAILERS;
-      return line.isEmpty() || FIELD.matcher(line).matches();
+      return line.isEmpty() || isField(line);
     }
     Matcher size = CHUNK.matcher(line);
     if (!size.matches()) {
@@ -245,6 +251,13 @@ final class FramingCheck extends ByteToMessageDecoder {
     remaining = Long.parseLong(size.group(1), 16);
     state = remaining == 0 ? State.TRAILERS : State.CHUNK;
     return true;
+  }
+
+  private static boolean isField(String line) {
+    int colon = line.indexOf(':');
+    return colon > 0
+        && NAME.matches(line.substring(0, colon))
+        && VALUE.matches(line.substring(colon + 1));
   }
 
   private void reject(ByteBuf in, List<Object> out, byte[] replacement) {

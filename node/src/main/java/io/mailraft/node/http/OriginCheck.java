@@ -1,5 +1,9 @@
 package io.mailraft.node.http;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
@@ -13,8 +17,6 @@ import io.mailraft.node.json.JsonInputException;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Decorator that rejects requests from web pages of other sites (RFC 6454) and requests with more
@@ -63,7 +65,7 @@ final class OriginCheck implements DecoratingHttpServiceFunction {
     if (!parts.matches()) {
       return false;
     }
-    String defaultPort = parts.group(1).equals("https") ? ":443" : ":80";
+    String defaultPort = requireNonNull(parts.group(1)).equals("https") ? ":443" : ":80";
     String port = Optional.ofNullable(parts.group(3)).orElse(defaultPort);
     String host = parts.group(2);
     boolean same = hosts.contains(host + port);

@@ -1,5 +1,6 @@
 package io.mailraft.node.metrics;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.queue.ReplicaHealth;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.micrometer.core.instrument.Gauge;
@@ -74,7 +75,7 @@ public final class MemoryMetrics {
     try {
       return Files.readAllLines(STATUS, StandardCharsets.US_ASCII).stream()
           .filter(line -> line.startsWith(RESIDENT))
-          .map(line -> line.replaceAll("[^0-9]", ""))
+          .map(CharMatcher.inRange('0', '9')::retainFrom)
           .mapToDouble(kib -> Double.parseDouble(kib) * KIB)
           .findFirst()
           .orElse(Double.NaN);

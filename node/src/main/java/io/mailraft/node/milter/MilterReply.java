@@ -1,10 +1,13 @@
 package io.mailraft.node.milter;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.base.CharMatcher;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.plugin.Decision;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Decision of a milter about a message.
@@ -17,7 +20,9 @@ public record MilterReply(Action action, Optional<Decision.Refuse> refusal) {
 
   private static final Pattern LINE =
       Pattern.compile(
-          "(?<code>[45][0-9]{2})([ -](?<enhanced>[45](\\.[0-9]{1,3}){2})(?= |$))?[ -]?(?<text>.*)");
+          "(?<code>[45][0-9]{2})([ -](?<enhanced>[45](\\.[0-9]{1,3}){2})( |$)|[ -]?)(?<text>.*)");
+
+  private static final CharMatcher UNPRINTABLE = CharMatcher.inRange(' ', '~').negate();
 
   /** Action of a reply. */
   public enum Action {
@@ -54,17 +59,17 @@ public record MilterReply(Action action, Optional<Decision.Refuse> refusal) {
         return Optional.empty();
       }
       if (code.isEmpty()) {
-        code = parts.group("code");
+        code = requireNonNull(parts.group("code"));
         String given = parts.group("enhanced");
         enhanced =
             given != null && given.charAt(0) == code.charAt(0) ? given : code.charAt(0) + ".7.1";
       }
-      words.add(parts.group("text").strip());
+      words.add(requireNonNull(parts.group("text")).strip());
     }
     if (code.isEmpty()) {
       return Optional.empty();
     }
-    String reply = words.toString().replace("%%", "%").replaceAll("[^ -~]", "?");
+    String reply = UNPRINTABLE.replaceFrom(words.toString().replace("%%", "%"), '?');
     return Optional.of(
         new MilterReply(
             code.startsWith("4") ? Action.TEMPFAIL : Action.REJECT,
@@ -85,7 +90,7 @@ public record MilterReply(Action action, Optional<Decision.Refuse> refusal) {
             () ->
                 new Decision.Refuse(
                     permanent ? 550 : 451, permanent ? "5.7.1" : "4.7.1", "Recipient refused"));
-    String text = "<" + recipient.replaceAll("[^ -~]", "?") + ">: " + given.text();
+    String text = "<" + UNPRINTABLE.replaceFrom(recipient, '?') + ">: " + given.text();
     return new MilterReply(
         action, Optional.of(new Decision.Refuse(given.code(), given.enhancedCode(), text)));
   }

@@ -1,5 +1,7 @@
 package io.mailraft.node.milter;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import io.mailraft.node.milter.MilterConnection.Data;
 import io.mailraft.node.milter.MilterReply.Action;
 import java.io.BufferedInputStream;
@@ -11,7 +13,6 @@ import java.net.SocketAddress;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -116,7 +117,11 @@ public final class MilterSession implements AutoCloseable {
     }
     while (options.hasMore()) {
       Optional<MilterStage> stage = MilterStage.of(options.number());
-      Set<String> names = new TreeSet<>(List.of(options.text().strip().split("[ ,\t]+")));
+      Set<String> names =
+          new TreeSet<>(
+              Splitter.on(CharMatcher.anyOf(" ,\t"))
+                  .omitEmptyStrings()
+                  .splitToList(options.text().strip()));
       stage.ifPresent(known -> requestedMacros.put(known, names));
     }
   }
@@ -171,7 +176,11 @@ public final class MilterSession implements AutoCloseable {
             .text(message.clientName())
             .octet(v4 ? '4' : '6')
             .port(0)
-            .text(message.clientAddress().getHostAddress().replaceAll("%.*", "")),
+            .text(
+                Splitter.on('%')
+                    .limit(2)
+                    .splitToList(message.clientAddress().getHostAddress())
+                    .getFirst()),
         SKIP_CONNECT,
         NO_CONNECT_REPLY);
     macros(MilterStage.HELO, macros);

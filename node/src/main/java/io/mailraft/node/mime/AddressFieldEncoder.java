@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.node.json.JsonInputException;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +49,7 @@ final class AddressFieldEncoder {
       return String.join(", ", addresses);
     } catch (JsonInputException e) {
       // This is not a valid address list, so names and addresses cannot be distinguished.
-      return value.replaceAll("[^\\x20-\\x7e]", "?");
+      return CharMatcher.inRange(' ', '~').negate().replaceFrom(value, '?');
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.mailraft.node.mime;
 
+import com.google.re2j.Pattern;
 import io.mailraft.node.json.JsonInputException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -17,9 +17,6 @@ import java.util.stream.Collectors;
  */
 public final class AddressList {
   private static final int COMMENT_DEPTH_MAX = 16;
-
-  /** Line breaks between addresses, or within a folded field. No others are allowed. */
-  private static final Pattern FOLD = Pattern.compile("(?<=[,;])[\\r\\n]+|\\r?\\n(?=[ \\t])");
 
   private static final Pattern ADDRESS = Pattern.compile("[^@\"]+@[^@\"]+");
 
@@ -55,9 +52,29 @@ public final class AddressList {
    */
   public static List<NamedAddress> parse(String path, String text, AddressLimit limit)
       throws JsonInputException {
-    String unfolded = FOLD.matcher(text).replaceAll(" ");
+    String unfolded = unfold(text);
     HeaderEncoder.check(path, unfolded, Integer.MAX_VALUE);
     return new AddressList(path, unfolded, limit).list(false);
+  }
+
+  /** Replaces line breaks between addresses, or within a folded field. No others are allowed. */
+  private static String unfold(String text) {
+    StringBuilder unfolded = new StringBuilder(text.length());
+    int position = 0;
+    while (position < text.length()) {
+      int end = position;
+      if (position > 0 && ",;".indexOf(text.charAt(position - 1)) >= 0) {
+        while (text.startsWith("\r", end) || text.startsWith("\n", end)) {
+          end++;
+        }
+      } else {
+        int feed = text.charAt(position) == '\r' ? position + 1 : position;
+        end = text.startsWith("\n ", feed) || text.startsWith("\n\t", feed) ? feed + 1 : end;
+      }
+      unfolded.append(end > position ? ' ' : text.charAt(position));
+      position = Math.max(end, position + 1);
+    }
+    return unfolded.toString();
   }
 
   private List<NamedAddress> list(boolean inGroup) throws JsonInputException {

@@ -1,5 +1,8 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Pattern;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.json.JsonInputException;
 import jakarta.activation.DataHandler;
 import jakarta.mail.MessagingException;
@@ -13,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Builder of a MIME part with content. */
 final class BodyPartBuilder {
@@ -21,7 +23,9 @@ final class BodyPartBuilder {
   private static final String QUOTED_PRINTABLE = "quoted-printable";
 
   /** Syntax of the type and the subtype (RFC 2045 5.1). */
-  private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9!#$&^_.+-]{1,127}");
+  private static final TextForm TOKEN = TextForm.of("A-Za-z0-9!#$&^_.+-", 1, 127);
+
+  private static final Pattern HTML = Pattern.compile("text/html\\b");
 
   private final PartSpec part;
   private final String type;
@@ -89,7 +93,7 @@ final class BodyPartBuilder {
     boolean inline = isMessage(type) || (startsWith(type, "image/") && !part.cid.isEmpty());
     String filename = part.filename;
     if (filename.isEmpty() && !part.nameless && !isMessage(type)) {
-      String plain = type.replaceFirst(";.*", "").strip();
+      String plain = Splitter.on(';').limit(2).splitToList(type).getFirst().strip();
       filename = "attachment-" + number + "." + FileTypes.extension(plain);
     }
     return new BodyPartBuilder(
@@ -129,7 +133,7 @@ final class BodyPartBuilder {
   }
 
   boolean isHtml() {
-    return type.toLowerCase(Locale.ROOT).matches("text/html\\b.*");
+    return HTML.matcher(type.toLowerCase(Locale.ROOT)).lookingAt();
   }
 
   /**
@@ -233,8 +237,8 @@ final class BodyPartBuilder {
       ContentType parsed = new ContentType(text);
       boolean valid =
           HeaderEncoder.isAscii(text)
-              && TOKEN.matcher(parsed.getPrimaryType()).matches()
-              && TOKEN.matcher(parsed.getSubType()).matches();
+              && TOKEN.matches(parsed.getPrimaryType())
+              && TOKEN.matches(parsed.getSubType());
       return valid ? Optional.of(parsed) : Optional.empty();
     } catch (ParseException e) {
       return Optional.empty(); // The caller uses another type.

@@ -1,10 +1,11 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /**
  * Options of a client for delivery status notifications (RFC 3461 4), in the form of the SMTP
@@ -26,7 +27,7 @@ public record DsnOptions(
   private static final int ENVELOPE_ID_CHARS_MAX = 100;
   private static final int ORIGINAL_CHARS_MAX = 500;
   private static final List<String> CONDITIONS = List.of("SUCCESS", "FAILURE", "DELAY");
-  private static final Pattern XTEXT = Pattern.compile("([!-~&&[^+=]]|\\+[0-9A-F]{2})+");
+  private static final Pattern XTEXT = Pattern.compile("([!-*,-<>-~]|\\+[0-9A-F]{2})+");
 
   /** Address type, for example rfc822 or utf-8, and the address (RFC 3461 4.2, RFC 6533 3). */
   private static final Pattern ORIGINAL =
@@ -47,7 +48,7 @@ public record DsnOptions(
 
   /** Returns the value of NOTIFY with its conditions in a fixed order; empty if it is invalid. */
   public static Optional<String> conditions(String value) {
-    List<String> given = List.of(value.toUpperCase(Locale.ROOT).split(",", -1));
+    List<String> given = Splitter.on(',').splitToList(value.toUpperCase(Locale.ROOT));
     if (given.equals(List.of(NEVER))) {
       return Optional.of(NEVER);
     }

@@ -1,6 +1,7 @@
 package io.mailraft.node.mime;
 
 import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.base.Splitter;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonReader;
 import java.io.IOException;
@@ -74,7 +75,7 @@ final class DsnOptionsReader {
         conditions.add(reader.scalar(WORD_CHARS_MAX).strip());
       }
     } else {
-      for (String condition : reader.scalar(WORD_CHARS_MAX).split(",", -1)) {
+      for (String condition : Splitter.on(',').split(reader.scalar(WORD_CHARS_MAX))) {
         conditions.add(condition.strip());
       }
     }

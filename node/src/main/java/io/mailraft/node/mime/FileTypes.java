@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.Splitter;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -73,11 +74,11 @@ final class FileTypes {
 
   static {
     LIST.lines()
-        .map(line -> line.split(" ", -1))
+        .map(Splitter.on(' ')::splitToList)
         .forEach(
             pair -> {
-              TYPES.put(pair[0], pair[1]);
-              EXTENSIONS.putIfAbsent(pair[1], pair[0]);
+              TYPES.put(pair.get(0), pair.get(1));
+              EXTENSIONS.putIfAbsent(pair.get(1), pair.get(0));
             });
   }
 

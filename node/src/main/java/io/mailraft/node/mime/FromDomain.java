@@ -1,10 +1,10 @@
 package io.mailraft.node.mime;
 
+import com.google.re2j.Pattern;
 import io.mailraft.router.EmailAddresses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Extraction of the domain from the value of a From field. */
 public final class FromDomain {

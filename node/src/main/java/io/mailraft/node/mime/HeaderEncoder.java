@@ -169,7 +169,8 @@ final class HeaderEncoder {
     return encoded.toString();
   }
 
-  private static boolean hasUnfoldableText(String value) {
+  /** Returns whether a part of the value is too long for a line. */
+  static boolean hasUnfoldableText(String value) {
     int length = 0;
     for (int i = 0; i < value.length() && length < UNFOLDABLE_CHARS; i++) {
       length = value.charAt(i) == ' ' || value.charAt(i) == '\t' ? 0 : length + 1;

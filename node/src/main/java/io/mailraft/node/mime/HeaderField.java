@@ -1,9 +1,10 @@
 package io.mailraft.node.mime;
 
+import com.google.re2j.Pattern;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.json.JsonInputException;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Header field that the client specified.
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
  */
 record HeaderField(String path, String name, String value, boolean prepared) {
   static final int VALUE_CHARS_MAX = 16_000;
-  private static final Pattern NAME = Pattern.compile("[\\x21-\\x39\\x3b-\\x7e]{1,100}");
+  private static final TextForm NAME = TextForm.of("!-9;-~", 1, 100);
 
   /** Fields with URLs, ids or other syntax, which encoded words would destroy (RFC 2047 5). */
   private static final Pattern STRUCTURED =
@@ -58,7 +59,7 @@ record HeaderField(String path, String name, String value, boolean prepared) {
    */
   static HeaderField ofPart(String path, String name, String value, boolean prepared)
       throws JsonInputException {
-    if (!NAME.matcher(name).matches()) {
+    if (!NAME.matches(name)) {
       throw JsonInputException.field(
           path,
           JsonInputException.quoted(name)
@@ -75,9 +76,11 @@ record HeaderField(String path, String name, String value, boolean prepared) {
 
   /** Returns the encoded value, not folded. */
   String encoded() {
-    if (STRUCTURED.matcher(name).matches() || STRUCTURED_VALUE.matcher(value).lookingAt()) {
-      return HeaderEncoder.structured(value);
+    if (HeaderEncoder.isAscii(value) && (prepared || !HeaderEncoder.hasUnfoldableText(value))) {
+      return value;
     }
-    return prepared && HeaderEncoder.isAscii(value) ? value : HeaderEncoder.unstructured(value);
+    return STRUCTURED.matcher(name).matches() || STRUCTURED_VALUE.matcher(value).lookingAt()
+        ? HeaderEncoder.structured(value)
+        : HeaderEncoder.unstructured(value);
   }
 }

@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Header section that hooks can change. Unchanged fields keep their bytes. Belongs to one thread,
@@ -16,8 +15,6 @@ import java.util.regex.Pattern;
 public final class HeaderFields implements HeaderSection {
   /** Character in place of bytes that are not UTF-8. */
   private static final char REPLACEMENT = '\ufffd';
-
-  private static final Pattern LINE_BREAK = Pattern.compile("\r?\n");
 
   /** Field with its bytes, which include the last CRLF. Nobody changes the array. */
   @SuppressWarnings("ArrayRecordComponent") // Lines are never compared.
@@ -155,7 +152,7 @@ public final class HeaderFields implements HeaderSection {
     try {
       HeaderField field = HeaderField.ofPart(name, name, value, true);
       if (value.indexOf('\n') >= 0 && HeaderEncoder.isAscii(value)) {
-        writer.addFolded(name, name, LINE_BREAK.matcher(value).replaceAll("\r\n"));
+        writer.addFolded(name, name, value.replace("\r\n", "\n").replace("\n", "\r\n"));
       } else if (AddressFieldEncoder.isAddressField(name) && !HeaderEncoder.isAscii(value)) {
         writer.add(name, name, AddressFieldEncoder.encode(name, field.value()));
       } else {

@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import com.google.re2j.Pattern;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 
 /**
  * Filter of the header section of an incoming message: removes Bcc, Resent-Bcc, X-Sending-Zone and
@@ -264,6 +264,7 @@ public final class HeaderSectionFilter {
    */
   private boolean isMboxSeparator() {
     return length - lineStart <= MBOX_SEPARATOR_BYTES_MAX
+        && !startsField()
         && MBOX_SEPARATOR
             .matcher(
                 new String(section, lineStart, length - lineStart, StandardCharsets.ISO_8859_1))

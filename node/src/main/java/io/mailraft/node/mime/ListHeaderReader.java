@@ -1,6 +1,9 @@
 package io.mailraft.node.mime;
 
 import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.base.Splitter;
+import com.google.re2j.Pattern;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonReader;
 import java.io.IOException;
@@ -8,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Reader of {@code list}, the header fields of mailing lists (RFC 2369, RFC 2919). Each key, such
@@ -21,8 +23,9 @@ final class ListHeaderReader {
   private static final int URL_CHARS_MAX = 900;
   private static final int COMMENT_CHARS_MAX = 500;
   private static final Pattern NAME = Pattern.compile("[A-Za-z][A-Za-z-]{0,40}");
-  private static final Pattern URL = Pattern.compile("[\\x21-\\x3b\\x3d\\x3f-\\x7e]+");
-  private static final Pattern SCHEME = Pattern.compile("(?i)(https?|mailto|ftp):.*");
+  private static final TextForm URL = TextForm.of("!-;=?-~", 1, URL_CHARS_MAX);
+  private static final Pattern SCHEME = Pattern.compile("(?i)(https?|mailto|ftp):");
+  private static final Pattern ANY_SCHEME = Pattern.compile("^[a-zA-Z]+:(//)?");
 
   private final JsonReader reader;
   private final List<HeaderField> fields = new ArrayList<>();
@@ -66,7 +69,7 @@ final class ListHeaderReader {
       return "ID";
     }
     StringBuilder name = new StringBuilder();
-    for (String word : key.toLowerCase(Locale.ROOT).split("-", -1)) {
+    for (String word : Splitter.on('-').split(key.toLowerCase(Locale.ROOT))) {
       name.append(name.isEmpty() ? "" : "-");
       if (!word.isEmpty()) {
         name.append(Character.toUpperCase(word.charAt(0))).append(word.substring(1));
@@ -129,7 +132,7 @@ final class ListHeaderReader {
 
   private String url() throws IOException {
     String url = reader.text().string(URL_CHARS_MAX).strip();
-    if (!URL.matcher(url).matches()) {
+    if (!URL.matches(url)) {
       throw reader.invalid(
           JsonInputException.quoted(url)
               + " is not a URL; use visible ASCII characters without < and >");
@@ -141,8 +144,8 @@ final class ListHeaderReader {
     boolean id = name.equals("List-ID");
     String target =
         id
-            ? "<" + url.replaceFirst("^[a-zA-Z]+:(//)?", "") + ">"
-            : SCHEME.matcher(url).matches()
+            ? "<" + ANY_SCHEME.matcher(url).replaceFirst("") + ">"
+            : SCHEME.matcher(url).lookingAt()
                 ? "<" + url + ">"
                 : (url.indexOf('@') > 0 ? "<mailto:" : "<http://") + url + ">";
     if (comment.isEmpty()) {
@@ -154,7 +157,9 @@ final class ListHeaderReader {
     boolean plain = HeaderEncoder.isAscii(comment) && !comment.contains("=?");
     return target
         + " ("
-        + (plain ? comment.replaceAll("[()\\\\]", "\\\\$0") : HeaderEncoder.phrase(comment))
+        + (plain
+            ? comment.replace("\\", "\\\\").replace("(", "\\(").replace(")", "\\)")
+            : HeaderEncoder.phrase(comment))
         + ")";
   }
 }

@@ -1,21 +1,23 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.json.JsonInputException;
-import java.util.Arrays;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Validation of message ids and content ids (RFC 5322 3.6.4). */
 final class MessageIds {
+  /** Limit of an id without its brackets. */
+  private static final int CHARS_MAX = 900;
+
   /** Looser than the standard, because applications use ids such as {@code <order-17>}. */
-  private static final Pattern LOOSE = Pattern.compile("<[\\x21-\\x3b\\x3d\\x3f-\\x7e]{1,900}>");
+  private static final TextForm LOOSE = TextForm.of("!-;=?-~", 1, CHARS_MAX);
 
   /** Content ids with spaces are invalid, but all mail programs find their images. */
-  private static final Pattern CONTENT_ID =
-      Pattern.compile("<[\\x20-\\x3b\\x3d\\x3f-\\x7e]{1,900}>");
+  private static final TextForm CONTENT_ID = TextForm.of(" -;=?-~", 1, CHARS_MAX);
 
-  /** Space within brackets, where a long id was folded. */
-  private static final Pattern FOLD = Pattern.compile("[ \\t](?=[^<>]{0,900}>)");
+  private static final Splitter IDS = Splitter.on(CharMatcher.anyOf(" \t,")).omitEmptyStrings();
 
   private MessageIds() {}
 
@@ -37,14 +39,30 @@ final class MessageIds {
    */
   static String references(String path, String text) throws JsonInputException {
     String ids =
-        Arrays.stream(FOLD.matcher(text.strip()).replaceAll("").split("[ \\t,]+", -1))
-            .filter(id -> !id.isEmpty())
+        IDS.splitToStream(unfold(text.strip()))
             .map(MessageIds::addBrackets)
             .collect(Collectors.joining(" "));
-    for (String id : ids.split(" ", -1)) {
+    for (String id : Splitter.on(' ').split(ids)) {
       checkLoose(path, id);
     }
     return ids;
+  }
+
+  /** Removes spaces within brackets, where a long id was folded. */
+  private static String unfold(String text) {
+    char[] kept = new char[text.length()];
+    int start = kept.length;
+    int closing = Integer.MAX_VALUE;
+    for (int i = text.length() - 1; i >= 0; i--) {
+      char c = text.charAt(i);
+      if (c == '<' || c == '>') {
+        closing = c == '>' ? i : Integer.MAX_VALUE;
+      }
+      if ((c != ' ' && c != '\t') || closing - i - 1 > CHARS_MAX) {
+        kept[--start] = c;
+      }
+    }
+    return new String(kept, start, kept.length - start);
   }
 
   /**
@@ -54,7 +72,7 @@ final class MessageIds {
    */
   static String contentId(String path, String text) throws JsonInputException {
     String id = addBrackets(text.strip());
-    if (!CONTENT_ID.matcher(id).matches()) {
+    if (!CONTENT_ID.matches(id.substring(1, id.length() - 1))) {
       throw JsonInputException.field(
           path, JsonInputException.quoted(id) + " is not a content id; use ASCII characters");
     }
@@ -62,7 +80,7 @@ final class MessageIds {
   }
 
   private static void checkLoose(String path, String id) throws JsonInputException {
-    if (!LOOSE.matcher(id).matches()) {
+    if (!LOOSE.matches(id.substring(1, id.length() - 1))) {
       throw JsonInputException.field(
           path,
           JsonInputException.quoted(id)

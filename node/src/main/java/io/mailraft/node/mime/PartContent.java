@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonStrings;
 import java.io.ByteArrayInputStream;
@@ -64,7 +65,7 @@ final class PartContent {
    * @throws JsonInputException if the name is unknown
    */
   static Coding coding(String path, String name) throws JsonInputException {
-    return switch (name.toLowerCase(Locale.ROOT).replaceAll("[-_ ]", "")) {
+    return switch (CharMatcher.anyOf("-_ ").removeFrom(name.toLowerCase(Locale.ROOT))) {
       case "utf8", "text", "ascii", "usascii" -> Coding.UTF8;
       case "base64", "base64url" -> Coding.BASE64;
       case "hex" -> Coding.HEX;

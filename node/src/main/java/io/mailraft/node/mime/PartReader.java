@@ -2,6 +2,7 @@ package io.mailraft.node.mime;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.Suggestion;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonReader;
 import io.mailraft.node.json.JsonStrings;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 
 /** Reader of the parts of a message: attachments, alternatives, and texts that are objects. */
 final class PartReader {
@@ -36,7 +36,7 @@ final class PartReader {
           "headers",
           "raw");
 
-  private static final Pattern METHOD = Pattern.compile("[A-Za-z-]{1,40}");
+  private static final TextForm METHOD = TextForm.of("A-Za-z-", 1, 40);
 
   private final JsonReader reader;
   private final UnaryOperator<String> standardNames;
@@ -244,7 +244,7 @@ final class PartReader {
 
   private String method() throws IOException {
     String method = shortString(WORD_CHARS_MAX);
-    if (!method.isEmpty() && !METHOD.matcher(method).matches()) {
+    if (!method.isEmpty() && !METHOD.matches(method)) {
       throw reader.invalid(
           JsonInputException.quoted(method) + " is not a calendar method such as REQUEST");
     }

@@ -1,5 +1,6 @@
 package io.mailraft.node.notification;
 
+import com.google.re2j.Pattern;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
@@ -11,6 +12,7 @@ import io.mailraft.api.stored.StoredDelivery;
  * @param advice what the sender can do
  */
 record Explanation(String reason, String advice) {
+  private static final Pattern CODES = Pattern.compile("^\\d{3} \\S+ ");
   private static final String SERVER = "The recipient's mail server ";
   private static final String ASK_US = "This is not your fault. Please forward this message to ";
 
@@ -37,9 +39,11 @@ record Explanation(String reason, String advice) {
         && delivery.getCategory() == ReplyCategory.REPLY_CATEGORY_UNSPECIFIED
         && delivery.getHost().isEmpty()) {
       // Code and status before the text of the operator.
-      String text = delivery.getReply().replaceFirst("^\\d{3} \\S+ ", "");
+      String text = CODES.matcher(delivery.getReply()).replaceFirst("");
       return new Explanation(
-          "An administrator returned the message: " + text + (text.matches(".*[.!?]") ? "" : "."),
+          "An administrator returned the message: "
+              + text
+              + (Pattern.matches(".*[.!?]", text) ? "" : "."),
           "For more information, ask " + postmaster + ".");
     }
     Explanation last = of(delivery.getCategory(), !delivery.getHost().isEmpty(), postmaster);

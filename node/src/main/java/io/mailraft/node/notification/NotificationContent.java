@@ -5,6 +5,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.hook.HookException;
 import io.mailraft.node.submission.InvalidContentException;
 import io.mailraft.queue.MessageContent;
@@ -25,6 +26,8 @@ import java.util.UUID;
  * programs, and the original header or message, byte for byte.
  */
 final class NotificationContent {
+  private static final TextForm MESSAGE_ID = TextForm.of("!-~", 3, 902);
+
   /** Limit of a message that is returned completely, in bytes. */
   static final int RETURNED_BYTES_MAX = 1 << 20;
 
@@ -129,7 +132,8 @@ final class NotificationContent {
     NotificationStatus.field(header, "To", "<" + envelope.getSender() + ">");
     NotificationStatus.field(header, "Subject", encoded(NotificationText.subject(kind, envelope)));
     // A Message-ID with a space or a missing bracket would make the field invalid.
-    if (envelope.getMessageId().matches("<[!-~]{1,900}>")) {
+    String messageId = envelope.getMessageId();
+    if (MESSAGE_ID.matches(messageId) && messageId.startsWith("<") && messageId.endsWith(">")) {
       header.append("In-Reply-To: ").append(envelope.getMessageId()).append("\r\n");
       header.append("References: ").append(envelope.getMessageId()).append("\r\n");
     }

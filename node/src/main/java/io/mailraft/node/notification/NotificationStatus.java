@@ -1,5 +1,11 @@
 package io.mailraft.node.notification;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
@@ -7,9 +13,8 @@ import io.mailraft.node.mime.Xtext;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Fields of one recipient in a delivery status report (RFC 3464 2.3, RFC 6533 4). */
 final class NotificationStatus {
@@ -30,7 +35,8 @@ final class NotificationStatus {
    */
   private static final int WORD_CHARS_MAX = 900;
 
-  private static final Pattern LONG_WORD = Pattern.compile("\\S{" + WORD_CHARS_MAX + "}(?=\\S)");
+  private static final Splitter WORDS =
+      Splitter.on(CharMatcher.anyOf(" \t\n\u000b\f\r")).omitEmptyStrings();
 
   private NotificationStatus() {}
 
@@ -68,7 +74,10 @@ final class NotificationStatus {
     field(fields, "Status", status(kind, delivery));
     if (!delivery.getHost().isEmpty()) {
       // The stored text is the name and the address in brackets.
-      field(fields, "Remote-MTA", "dns; " + delivery.getHost().split(" ", 2)[0]);
+      field(
+          fields,
+          "Remote-MTA",
+          "dns; " + Splitter.on(' ').limit(2).splitToList(delivery.getHost()).getFirst());
     }
     if (isReply(delivery)) {
       field(
@@ -88,7 +97,7 @@ final class NotificationStatus {
   private static String status(NotificationKind kind, StoredDelivery delivery) {
     Matcher enhanced = ENHANCED.matcher(delivery.getReply());
     if (isReply(delivery) && enhanced.matches()) {
-      return enhanced.group(1);
+      return requireNonNull(enhanced.group(1));
     }
     return switch (kind) {
       case DELAYED -> "4.0.0";
@@ -103,12 +112,13 @@ final class NotificationStatus {
     String type = parameter.substring(0, semicolon);
     String address = decoded(parameter.substring(semicolon + 1));
     if (utf8) {
-      address =
-          UNICODE
-              .matcher(address)
-              .replaceAll(
-                  match ->
-                      Matcher.quoteReplacement(character(Integer.parseInt(match.group(1), 16))));
+      StringBuilder decoded = new StringBuilder();
+      Matcher match = UNICODE.matcher(address);
+      while (match.find()) {
+        match.appendReplacement(
+            decoded, Matcher.quoteReplacement(character(Integer.parseInt(match.group(1), 16))));
+      }
+      address = match.appendTail(decoded).toString();
     }
     return type + "; " + address;
   }
@@ -133,8 +143,12 @@ final class NotificationStatus {
   static void field(StringBuilder to, String name, String value) {
     int column = name.length() + 1;
     to.append(name).append(':');
-    String divided = LONG_WORD.matcher(value.strip()).replaceAll("$0 ");
-    for (String word : divided.split("\\s+", -1)) {
+    List<String> words =
+        WORDS
+            .splitToStream(value.strip())
+            .flatMap(Splitter.fixedLength(WORD_CHARS_MAX)::splitToStream)
+            .toList();
+    for (String word : words) {
       if (column + 1 + word.length() > LINE_CHARS && column > name.length() + 1) {
         to.append("\r\n");
         column = 0;

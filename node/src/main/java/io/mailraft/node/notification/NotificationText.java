@@ -1,5 +1,6 @@
 package io.mailraft.node.notification;
 
+import com.google.common.base.Splitter;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.stored.StoredDelivery;
@@ -150,7 +151,7 @@ final class NotificationText {
 
   private void wrap(String indent, String words) {
     int column = 0;
-    for (String word : words.split(" ", -1)) {
+    for (String word : Splitter.on(' ').split(words)) {
       if (column > 0 && column + 1 + word.length() > LINE_CHARS) {
         text.append("\r\n");
         column = 0;

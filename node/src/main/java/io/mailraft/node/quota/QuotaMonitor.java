@@ -2,6 +2,7 @@ package io.mailraft.node.quota;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
@@ -80,9 +81,9 @@ public final class QuotaMonitor implements AutoCloseable {
 
     /** Returns whether this event, or a worse one, was raised in the same window. */
     boolean isRaised(ByteString mark) {
-      String[] parts = mark.toStringUtf8().split(" ", 2);
-      return parts[0].equals(String.valueOf(grant.getWindowMillis()))
-          && Integer.parseInt(parts[1]) >= kind.getNumber();
+      List<String> parts = Splitter.on(' ').limit(2).splitToList(mark.toStringUtf8());
+      return parts.get(0).equals(String.valueOf(grant.getWindowMillis()))
+          && Integer.parseInt(parts.get(1)) >= kind.getNumber();
     }
 
     AddClusterEvent event() {

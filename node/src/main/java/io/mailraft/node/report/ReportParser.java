@@ -1,5 +1,7 @@
 package io.mailraft.node.report;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.node.mime.SubjectText;
 import jakarta.mail.BodyPart;
@@ -159,7 +161,12 @@ final class ReportParser {
   }
 
   private static String type(Part part) throws MessagingException {
-    return String.valueOf(part.getContentType()).split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
+    return Splitter.on(';')
+        .limit(2)
+        .splitToList(String.valueOf(part.getContentType()))
+        .getFirst()
+        .strip()
+        .toLowerCase(Locale.ROOT);
   }
 
   /**
@@ -197,7 +204,11 @@ final class ReportParser {
 
   private static ParsedReport status(InternetHeaders message, InternetHeaders recipient) {
     String action = first(recipient, "Action").toLowerCase(Locale.ROOT);
-    String status = first(recipient, "Status").split("[ (]", 2)[0];
+    String status =
+        Splitter.on(CharMatcher.anyOf(" ("))
+            .limit(2)
+            .splitToList(first(recipient, "Status"))
+            .getFirst();
     String diagnostic = withoutType(first(recipient, "Diagnostic-Code"));
     String reply = diagnostic.contains(status) ? diagnostic : status + " " + diagnostic;
     String remote = withoutType(first(recipient, "Remote-MTA"));
@@ -237,11 +248,11 @@ final class ReportParser {
 
   private static String first(InternetHeaders headers, String name) {
     String[] values = headers.getHeader(name);
-    return values == null ? "" : values[0].replaceAll("\\s+", " ").strip();
+    return values == null ? "" : CharMatcher.whitespace().trimAndCollapseFrom(values[0], ' ');
   }
 
   private static String limited(String text) {
-    String printable = text.replaceAll("\\p{Cntrl}+", " ");
+    String printable = CharMatcher.javaIsoControl().collapseFrom(text, ' ');
     return printable.length() <= TEXT_CHARS_MAX
         ? printable
         : printable.substring(0, TEXT_CHARS_MAX) + "...";

@@ -1,7 +1,10 @@
 package io.mailraft.node.report;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.queue.MessageId;
 import java.security.GeneralSecurityException;
@@ -9,8 +12,6 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -52,7 +53,7 @@ record ReturnPath(MessageId message, int seq, int lastDay) {
     return MessageDigest.isEqual(HexFormat.of().parseHex(parts.group(4)), mac(signed, key))
         ? Optional.of(
             new ReturnPath(
-                MessageId.parse(parts.group(1)),
+                MessageId.parse(requireNonNull(parts.group(1))),
                 Integer.parseInt(parts.group(2), HEX),
                 Integer.parseInt(parts.group(3), HEX)))
         : Optional.empty();

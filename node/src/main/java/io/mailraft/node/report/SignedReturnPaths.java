@@ -1,5 +1,6 @@
 package io.mailraft.node.report;
 
+import com.google.re2j.Matcher;
 import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.ReportSettings;
 import io.mailraft.delivery.Claim;
@@ -16,7 +17,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

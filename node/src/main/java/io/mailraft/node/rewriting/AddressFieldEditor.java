@@ -1,11 +1,11 @@
 package io.mailraft.node.rewriting;
 
+import io.mailraft.config.TextForm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Editor of the addresses in a header field (RFC 5322 3.4). Only the characters of replaced
@@ -14,9 +14,7 @@ import java.util.regex.Pattern;
  * <p>From the first syntax error on, the value stays unchanged.
  */
 final class AddressFieldEditor {
-  /** Encoded words of some programs contain commas and other separators. */
-  private static final Pattern ENCODED_WORD =
-      Pattern.compile("=\\?[^?\\s]{1,60}\\?[BbQq]\\?[^?]*\\?=");
+  private static final TextForm CHARSET = TextForm.of("!->@-~", 1, 60);
 
   private static final int UNTERMINATED = -1;
 
@@ -187,12 +185,13 @@ final class AddressFieldEditor {
       if (" \t,;:<>()".indexOf(c) >= 0) {
         break;
       }
-      Matcher encoded = ENCODED_WORD.matcher(value).region(end, value.length());
+
       end =
           switch (c) {
             case '"' -> quoted(end);
             case '[' -> value.indexOf(']', end) + 1;
-            case '=' -> encoded.lookingAt() ? encoded.end() : end + 1;
+            // Encoded words of some programs contain commas and other separators.
+            case '=' -> Math.max(encodedWordEnd(value, end), end + 1);
             default -> end + 1;
           };
       end = end == 0 ? UNTERMINATED : end;
@@ -211,6 +210,19 @@ final class AddressFieldEditor {
       words.add(word);
     }
     return end;
+  }
+
+  /** Returns the position after the encoded word (RFC 2047 2) at a position; 0 if there is none. */
+  private static int encodedWordEnd(String text, int start) {
+    int charsetEnd = text.startsWith("=?", start) ? text.indexOf('?', start + 2) : -1;
+    if (charsetEnd < 0
+        || !text.startsWith("?", charsetEnd + 2)
+        || "BbQq".indexOf(text.charAt(charsetEnd + 1)) < 0
+        || !CHARSET.matches(text.substring(start + 2, charsetEnd))) {
+      return 0;
+    }
+    int end = text.indexOf('?', charsetEnd + 3);
+    return text.startsWith("?=", end) ? end + 2 : 0;
   }
 
   private int quoted(int start) {
@@ -244,7 +256,8 @@ final class AddressFieldEditor {
 
   private void replace(Word address) {
     boolean contiguous = address.end() - address.start() == address.text().length();
-    if (ENCODED_WORD.matcher(address.text()).find()
+    if (IntStream.range(0, address.text().length())
+            .anyMatch(start -> encodedWordEnd(address.text(), start) > 0)
         || (address.text().indexOf('@') < 0 && !contiguous)) {
       return; // A display name without an address.
     }

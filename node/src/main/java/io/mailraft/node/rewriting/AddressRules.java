@@ -1,5 +1,6 @@
 package io.mailraft.node.rewriting;
 
+import com.google.re2j.Pattern;
 import io.mailraft.config.AddressRule;
 import io.mailraft.config.AddressRule.Place;
 import io.mailraft.config.AsciiCase;
@@ -20,6 +21,7 @@ import java.util.stream.Collectors;
  * Rules without wildcards are found by hash, so that their number does not matter. Immutable.
  */
 final class AddressRules {
+  private static final Pattern QUOTED_PAIR = Pattern.compile("\\\\(.)");
   private final Map<String, List<Numbered>> exact = new HashMap<>();
   private final List<Numbered> patterns = new ArrayList<>();
   private final Set<RuleCondition> conditions;
@@ -111,7 +113,7 @@ final class AddressRules {
 
   private static String unquoted(String local) {
     return local.startsWith("\"")
-        ? local.substring(1, local.length() - 1).replaceAll("\\\\(.)", "$1")
+        ? QUOTED_PAIR.matcher(local.substring(1, local.length() - 1)).replaceAll("$1")
         : local;
   }
 

@@ -1,5 +1,6 @@
 package io.mailraft.node.rewriting;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.CopyRule;
 import io.mailraft.config.FooterRule;
@@ -101,7 +102,8 @@ public final class Footer implements ContentHook {
     boolean sameType = changed.get().type().equals(type);
     boolean sameEncoding = changed.get().encoding().equals(encoding);
     if (!sameType) {
-      headers.set(TYPE, changed.get().type().toString().replaceAll("[\r\n\t ]+", " "));
+      headers.set(
+          TYPE, CharMatcher.anyOf("\r\n\t ").collapseFrom(changed.get().type().toString(), ' '));
     }
     if (!sameEncoding) {
       headers.set(ENCODING, changed.get().encoding());

@@ -75,7 +75,10 @@ final class TextPart {
    */
   Optional<TextPart> with(FooterText footer) {
     boolean encoded = encoding.equals("base64") || encoding.equals("quoted-printable");
-    if (!encoded && !encoding.equals(SEVEN_BIT) && !encoding.matches("8bit|binary")) {
+    if (!encoded
+        && !encoding.equals(SEVEN_BIT)
+        && !encoding.equals("8bit")
+        && !encoding.equals("binary")) {
       return Optional.empty();
     }
     try {

@@ -1,5 +1,7 @@
 package io.mailraft.node.scan;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.config.CheckResult;
 import io.mailraft.config.CheckResult.Kind;
 import io.mailraft.config.MilterAddress;
@@ -18,8 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Scanner that speaks the milter protocol. Each message has its own connection. */
 final class MilterScanner implements Scanner {

@@ -2,6 +2,7 @@ package io.mailraft.node.scan;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.config.ContentCheck.Rspamd;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
@@ -16,7 +17,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 
 /** Scanner that sends messages to a worker of rspamd by HTTP. */
 final class RspamdScanner implements Scanner {
@@ -26,7 +26,7 @@ final class RspamdScanner implements Scanner {
   private static final int BODY_PART_BYTES = 64 << 10;
   private static final int ERROR_CHARS_MAX = 200;
 
-  private static final Pattern NOT_ASCII = Pattern.compile("[^ -~]");
+  private static final CharMatcher NOT_ASCII = CharMatcher.inRange(' ', '~').negate();
 
   private final URI url;
   private final Rspamd config;
@@ -132,7 +132,7 @@ final class RspamdScanner implements Scanner {
 
   /** Header fields of HTTP are in ASCII. */
   private static String ascii(String text) {
-    return NOT_ASCII.matcher(text).replaceAll("?");
+    return NOT_ASCII.replaceFrom(text, '?');
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.mailraft.node.smtp;
 
+import com.google.common.base.Splitter;
 import io.mailraft.node.auth.AuthResult;
 import io.mailraft.node.auth.Authenticator;
 import io.mailraft.node.auth.Credentials;
@@ -8,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -95,12 +97,12 @@ final class AuthCommand extends SmtpCommand {
    * must be empty or equal to the name; otherwise the returned credentials are invalid.
    */
   private static Credentials plain(String message) throws ExchangeAbortedException {
-    String[] parts = message.split("\0", -1);
-    if (parts.length != 3) {
+    List<String> parts = Splitter.on('\0').limit(4).splitToList(message);
+    if (parts.size() != 3) {
       throw new ExchangeAbortedException(Optional.of(Reply.BAD_RESPONSE));
     }
-    boolean isOwnIdentity = parts[0].isEmpty() || parts[0].equals(parts[1]);
-    return new Credentials.Password(isOwnIdentity ? parts[1] : "", parts[2]);
+    boolean isOwnIdentity = parts.get(0).isEmpty() || parts.get(0).equals(parts.get(1));
+    return new Credentials.Password(isOwnIdentity ? parts.get(1) : "", parts.get(2));
   }
 
   /** Returns the decoded response to a challenge, or the initial response if there is one. */

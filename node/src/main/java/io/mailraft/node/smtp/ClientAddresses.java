@@ -1,23 +1,22 @@
 package io.mailraft.node.smtp;
 
+import com.google.re2j.Pattern;
+import io.mailraft.config.TextForm;
 import java.net.InetAddress;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Parser of the client addresses that proxies send as text. */
 final class ClientAddresses {
   private static final Pattern IPV4 =
       Pattern.compile("(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}");
-  private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f:.]{2,45}");
+  private static final TextForm IPV6 = TextForm.of("0-9A-Fa-f:.", 2, 45);
 
   private ClientAddresses() {}
 
   /** Returns the address; empty if the text is not an address of this family. */
   static Optional<InetAddress> parse(String text, boolean ipv6) {
     boolean shaped =
-        ipv6
-            ? text.indexOf(':') >= 0 && IPV6.matcher(text).matches()
-            : IPV4.matcher(text).matches();
+        ipv6 ? text.indexOf(':') >= 0 && IPV6.matches(text) : IPV4.matcher(text).matches();
     if (!shaped) {
       return Optional.empty();
     }

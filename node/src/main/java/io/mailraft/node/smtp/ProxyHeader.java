@@ -1,11 +1,13 @@
 package io.mailraft.node.smtp;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Pattern;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Header of the PROXY protocol, version 1 or 2, with which a load balancer names its client before
@@ -78,19 +80,19 @@ record ProxyHeader(Optional<InetAddress> client) {
 
   /** Parses a header of version 1 without its CRLF. */
   private static Optional<ProxyHeader> parse(String text) {
-    String[] words = text.split(" ", -1);
-    if (words[1].equals("UNKNOWN")) {
+    List<String> words = Splitter.on(' ').splitToList(text);
+    if (words.get(1).equals("UNKNOWN")) {
       return Optional.of(new ProxyHeader(Optional.empty())); // The rest has no defined meaning.
     }
-    boolean ipv6 = words[1].equals("TCP6");
-    if ((!ipv6 && !words[1].equals("TCP4"))
-        || words.length != 6
-        || !isPort(words[4])
-        || !isPort(words[5])
-        || ClientAddresses.parse(words[3], ipv6).isEmpty()) {
+    boolean ipv6 = words.get(1).equals("TCP6");
+    if ((!ipv6 && !words.get(1).equals("TCP4"))
+        || words.size() != 6
+        || !isPort(words.get(4))
+        || !isPort(words.get(5))
+        || ClientAddresses.parse(words.get(3), ipv6).isEmpty()) {
       return Optional.empty();
     }
-    return ClientAddresses.parse(words[2], ipv6)
+    return ClientAddresses.parse(words.get(2), ipv6)
         .map(address -> new ProxyHeader(Optional.of(address)));
   }
 

@@ -1,5 +1,6 @@
 package io.mailraft.node.smtp;
 
+import com.google.common.base.Splitter;
 import io.mailraft.node.mime.DsnOptions;
 import java.util.Locale;
 import java.util.Optional;
@@ -23,7 +24,7 @@ final class RcptParameters {
     if (text.charAt(0) != ' ') {
       return Reply.RCPT_SYNTAX;
     }
-    for (String parameter : text.strip().split(" +", -1)) {
+    for (String parameter : Splitter.on(' ').omitEmptyStrings().split(text.strip())) {
       Reply result = parameter(parameter, smtpUtf8);
       if (result != Reply.OK) {
         return result;

@@ -1,12 +1,13 @@
 package io.mailraft.node.smtp;
 
+import com.google.common.base.Splitter;
+import com.google.re2j.Pattern;
 import io.mailraft.config.DomainName;
 import io.mailraft.node.auth.Credentials;
 import io.mailraft.node.mime.Xtext;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Attributes of an XCLIENT command. Ports and the destination address are checked but not used.
@@ -41,7 +42,10 @@ record XclientAttributes(
   /** Parses the argument of the command. Returns empty if an attribute is unknown or invalid. */
   static Optional<XclientAttributes> parse(String argument) {
     Optional<XclientAttributes> attributes = Optional.of(NONE);
-    for (String word : argument.split(" +", -1)) {
+    if (argument.isBlank()) {
+      return Optional.empty();
+    }
+    for (String word : Splitter.on(' ').omitEmptyStrings().split(argument)) {
       int equals = word.indexOf('=');
       if (equals < 0 || word.length() - equals - 1 > VALUE_CHARS_MAX) {
         return Optional.empty();

@@ -2,6 +2,7 @@ package io.mailraft.node.traffic;
 
 import static io.mailraft.node.admin.ErrorStatus.error;
 
+import com.google.re2j.Pattern;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.mailraft.api.admin.TraceLine;
@@ -31,7 +32,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * Reader of SMTP conversations with a site from all nodes. Each call has a virtual thread, which

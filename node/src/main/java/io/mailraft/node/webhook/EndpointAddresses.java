@@ -1,5 +1,6 @@
 package io.mailraft.node.webhook;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.WebhookConfig;
@@ -120,7 +121,7 @@ public final class EndpointAddresses {
 
   /** Returns the addresses of a host that needs no lookup; empty for other hosts. */
   private static List<InetAddress> withoutDns(String host) throws IOException {
-    if (host.startsWith("[") || host.matches("[0-9.]+")) {
+    if (host.startsWith("[") || CharMatcher.anyOf("0123456789.").matchesAllOf(host)) {
       try {
         return List.of(InetAddress.ofLiteral(host.replace("[", "").replace("]", "")));
       } catch (IllegalArgumentException e) {

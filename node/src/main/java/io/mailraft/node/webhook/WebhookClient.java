@@ -1,6 +1,7 @@
 package io.mailraft.node.webhook;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.re2j.Pattern;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.RequestOptions;
@@ -21,6 +22,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.SplitHttpResponse;
 import io.mailraft.api.StandardWebhooks;
+import io.mailraft.config.TextForm;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
@@ -39,7 +41,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.regex.Pattern;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +61,7 @@ public final class WebhookClient implements AutoCloseable {
   private static final Pattern SYSTEM_CALL =
       Pattern.compile("^\\w+\\(\\.\\.\\) failed( with error\\(-?[0-9]+\\))?: ");
 
-  private static final Pattern SECONDS = Pattern.compile("[0-9]{1,9}");
+  private static final TextForm SECONDS = TextForm.digits(9);
 
   private final EndpointAddresses addresses;
   private final Secrets secrets;
@@ -241,7 +242,7 @@ public final class WebhookClient implements AutoCloseable {
 
   /** Parses a Retry-After header: seconds or a date (RFC 9110 10.2.3). */
   private Optional<Duration> retryAfter(String value) {
-    if (SECONDS.matcher(value).matches()) {
+    if (SECONDS.matches(value)) {
       return Optional.of(Duration.ofSeconds(Long.parseLong(value)));
     }
     try {

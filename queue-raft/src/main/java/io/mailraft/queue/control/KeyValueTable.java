@@ -1,5 +1,6 @@
 package io.mailraft.queue.control;
 
+import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.EntryChange;
@@ -183,13 +184,15 @@ public final class KeyValueTable {
         from,
         new byte[] {1},
         (key, value) -> {
-          String[] names =
-              new String(key, 1, key.length - 1, StandardCharsets.UTF_8).split("\0", 2);
+          List<String> names =
+              Splitter.on('\0')
+                  .limit(2)
+                  .splitToList(new String(key, 1, key.length - 1, StandardCharsets.UTF_8));
           ByteString content = parse(value).getValue();
           entries.add(
               EntryChange.newBuilder()
-                  .setNamespace(names[0])
-                  .setKey(names[1])
+                  .setNamespace(names.get(0))
+                  .setKey(names.get(1))
                   .setValue(content)
                   .build());
           return total.addAndGet(key.length + content.size()) < bytes;

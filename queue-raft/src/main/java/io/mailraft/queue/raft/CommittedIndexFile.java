@@ -1,7 +1,10 @@
 package io.mailraft.queue.raft;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.queue.store.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,8 +12,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +47,7 @@ final class CommittedIndexFile {
     Matcher matcher = FORM.matcher(new String(SmallFile.read(file), US_ASCII));
     if (matcher.matches()) {
       long index = Long.parseLong(matcher.group(2));
-      if (matcher.group(1).equals(checksum(index))) {
+      if (requireNonNull(matcher.group(1)).equals(checksum(index))) {
         return index;
       }
     }

@@ -2,6 +2,8 @@ package io.mailraft.queue.raft;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.queue.raft.ratis.IncomingSnapshots;
 import io.mailraft.queue.store.Store;
 import java.io.File;
@@ -14,8 +16,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -308,7 +308,8 @@ final class GroupStorage implements StateMachineStorage {
     }
     // readString would throw an exception that does not report the damage.
     String manifest = new String(Files.readAllBytes(current), US_ASCII).strip();
-    return manifest.matches("MANIFEST-\\d+") && Files.isRegularFile(directory.resolve(manifest));
+    return Pattern.matches("MANIFEST-\\d+", manifest)
+        && Files.isRegularFile(directory.resolve(manifest));
   }
 
   private static Snapshot read(Path directory, TermIndex at) throws IOException {

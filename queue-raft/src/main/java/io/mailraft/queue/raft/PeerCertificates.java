@@ -1,7 +1,10 @@
 package io.mailraft.queue.raft;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.config.PeerCertificateFiles;
 import io.mailraft.queue.store.StoreException;
 import java.io.ByteArrayInputStream;
@@ -22,8 +25,6 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerCertificates {
   private static final Pattern PEM =
-      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END ([A-Z0-9 ]+)-----");
   private static final byte[] TEST_DATA = "proof".getBytes(US_ASCII);
 
   private final PeerCertificateFiles files;
@@ -198,7 +199,8 @@ public final class PeerCertificates {
     List<byte[]> found = new ArrayList<>();
     Matcher blocks = PEM.matcher(Files.readString(file, US_ASCII));
     while (blocks.find()) {
-      if (blocks.group(1).equals(type)) {
+      if (requireNonNull(blocks.group(1)).equals(type)
+          && requireNonNull(blocks.group(3)).equals(type)) {
         found.add(Base64.getMimeDecoder().decode(blocks.group(2)));
       }
     }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.selection;
 
+import com.google.common.base.Splitter;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
@@ -292,7 +293,7 @@ public final class DeliverySelection {
   /** Returns the name of the host that answered last; empty if none did. */
   public static String host(StoredDelivery delivery) {
     // The stored text is the name and the address in brackets.
-    return delivery.getHost().split(" ", 2)[0];
+    return Splitter.on(' ').limit(2).splitToList(delivery.getHost()).getFirst();
   }
 
   /** Returns the time at which a message was accepted, Unix milliseconds. */

@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import com.google.re2j.Pattern;
 import io.mailraft.api.log.OverdueDelivery;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
@@ -29,6 +30,8 @@ import java.util.stream.LongStream;
  * log. A wrong clock can therefore delay an expiry, but not cause one.
  */
 final class ExpiredDeliverySearch {
+  private static final Pattern REPLY_CODE = Pattern.compile("[245]\\d\\d ");
+
   /** Maximum number of rows in one scan. The database cannot be closed during a scan. */
   private static final int PAGE_ROWS = 1_000;
 
@@ -148,7 +151,7 @@ final class ExpiredDeliverySearch {
             // After a hold, the field contains the operator's reason.
             Optional<String> reply =
                 Optional.of(row.get().getReply())
-                    .filter(text -> text.matches("(?s)[245]\\d\\d .*"));
+                    .filter(text -> REPLY_CODE.matcher(text).lookingAt());
             overdue.add(new Overdue(found, row.get().getAttempts(), reply));
           } else {
             ended |= ++misses >= MISSES_MAX;

@@ -1,5 +1,6 @@
 package io.mailraft.queue.store;
 
+import com.google.common.base.CharMatcher;
 import java.nio.file.Path;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -15,7 +16,8 @@ final class RocksErrors {
    */
   static StoreException of(Path directory, String what, RocksDBException e) {
     Status status = e.getStatus();
-    String message = String.valueOf(e.getMessage()).strip().replaceAll("\\s+", " ");
+    String message =
+        CharMatcher.whitespace().trimAndCollapseFrom(String.valueOf(e.getMessage()), ' ');
     boolean damage =
         status != null
             && (status.getCode() == Status.Code.Corruption

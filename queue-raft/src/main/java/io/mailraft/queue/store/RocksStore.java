@@ -131,7 +131,7 @@ public final class RocksStore implements Store {
       // A compaction could delete a listed file before it is checked.
       database.disableFileDeletions();
       for (String name : database.getLiveFiles(false).files) {
-        Path file = directory.resolve(name.replaceFirst("^/", ""));
+        Path file = directory.resolve(name.startsWith("/") ? name.substring(1) : name);
         if (!Files.isRegularFile(file)) {
           throw new CorruptStoreException(
               file, Files.exists(file) ? "it is not a file" : "the file is missing");

@@ -1,5 +1,6 @@
 package io.mailraft.node.http.admin;
 
+import com.google.common.base.Ascii;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -29,7 +30,6 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The JSON calls below {@code /v1/admin}. */
@@ -44,8 +44,6 @@ public final class AdminJsonApi {
   private static final int HEAP_FACTOR = 4;
 
   private static final int THREADS_MAX = 64;
-
-  private static final Pattern UNDERSCORE = Pattern.compile("_([a-z])");
 
   /** Longer than the longest probe of a recipient. */
   private static final Duration TIMEOUT = Duration.ofMinutes(11);
@@ -142,7 +140,13 @@ public final class AdminJsonApi {
 
   /** Returns the JSON name of a field, which can also be given as in the protobuf files. */
   private static String camelCase(String name) {
-    return UNDERSCORE.matcher(name).replaceAll(letter -> letter.group(1).toUpperCase(Locale.ROOT));
+    StringBuilder camelCase = new StringBuilder(name.length());
+    for (int i = 0; i < name.length(); i++) {
+      boolean wordStarts =
+          name.charAt(i) == '_' && i + 1 < name.length() && Ascii.isLowerCase(name.charAt(i + 1));
+      camelCase.append(wordStarts ? Ascii.toUpperCase(name.charAt(++i)) : name.charAt(i));
+    }
+    return camelCase.toString();
   }
 
   private HttpResponse serve(Account account, ServiceRequestContext context, HttpRequest request)

@@ -2,9 +2,12 @@ package io.mailraft.node.http.admin;
 
 import com.google.api.AnnotationsProto;
 import com.google.api.HttpRule;
+import com.google.common.base.Splitter;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import java.net.URLDecoder;
@@ -14,8 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -63,17 +64,17 @@ record AdminMethod(MethodDescriptor descriptor, String verb, String path, boolea
    * another path.
    */
   Optional<Map<String, String>> match(String actual) {
-    String[] expected = path.split("/", -1);
-    String[] parts = actual.split("/", -1);
-    if (parts.length != expected.length) {
+    List<String> expected = Splitter.on('/').splitToList(path);
+    List<String> parts = Splitter.on('/').limit(expected.size() + 1).splitToList(actual);
+    if (parts.size() != expected.size()) {
       return Optional.empty();
     }
     Map<String, String> fields = new HashMap<>();
-    for (int i = 0; i < parts.length; i++) {
-      Matcher parameter = PARAMETER.matcher(expected[i]);
+    for (int i = 0; i < parts.size(); i++) {
+      Matcher parameter = PARAMETER.matcher(expected.get(i));
       if (parameter.matches()) {
-        fields.put(parameter.group(1), URLDecoder.decode(parts[i], StandardCharsets.UTF_8));
-      } else if (!expected[i].equals(parts[i])) {
+        fields.put(parameter.group(1), URLDecoder.decode(parts.get(i), StandardCharsets.UTF_8));
+      } else if (!expected.get(i).equals(parts.get(i))) {
         return Optional.empty();
       }
     }
@@ -85,7 +86,11 @@ record AdminMethod(MethodDescriptor descriptor, String verb, String path, boolea
    * of their parameters, so {@code {account.name}} is {@code {name}}.
    */
   String documentedPath() {
-    return PARAMETER.matcher(path).replaceAll(found -> "{" + shortName(found.group(1)) + "}");
+    String documented = path;
+    for (String field : pathFields()) {
+      documented = documented.replace("{" + field + "}", "{" + shortName(field) + "}");
+    }
+    return documented;
   }
 
   /** Returns the last name of a field path. */
@@ -95,7 +100,12 @@ record AdminMethod(MethodDescriptor descriptor, String verb, String path, boolea
 
   /** Returns the fields of the request that the path contains, like {@code account.name}. */
   List<String> pathFields() {
-    return PARAMETER.matcher(path).results().map(found -> found.group(1)).toList();
+    return Splitter.on('/')
+        .splitToStream(path)
+        .map(PARAMETER::matcher)
+        .filter(Matcher::matches)
+        .map(found -> found.group(1))
+        .toList();
   }
 
   /** Returns the fields of the request that are not in the path. */

@@ -13,6 +13,8 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.api.admin.Access;
 import io.mailraft.api.admin.AccessProto;
 import java.io.IOException;
@@ -27,8 +29,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -37,6 +37,7 @@ import java.util.stream.Collectors;
  * request. Several examples have names: {@code Example source: {...}}.
  */
 public final class AdminOpenApi {
+  private static final Pattern WORD_START = Pattern.compile("([a-z])([A-Z])");
   private static final JsonFactory JSON = new JsonFactory();
   private static final PrettyPrinter LAYOUT =
       new DefaultPrettyPrinter(
@@ -214,7 +215,7 @@ public final class AdminOpenApi {
       int end = text.indexOf(". ");
       String first = end < 0 ? text : text.substring(0, end);
       if (first.isEmpty()) {
-        String words = method.getName().replaceAll("(?<=[a-z])(?=[A-Z])", " ");
+        String words = WORD_START.matcher(method.getName()).replaceAll("$1 $2");
         return words.charAt(0) + words.substring(1).toLowerCase(Locale.ROOT);
       }
       return first.endsWith(".") ? first.substring(0, first.length() - 1) : first;

@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Comments of the protobuf files, from the descriptors that the build creates. */
 final class ProtoComments {
@@ -49,7 +50,10 @@ final class ProtoComments {
       String text =
           (location.getLeadingComments() + location.getTrailingComments())
               .strip()
-              .replaceAll("\\s*\\n\\s*", "\n");
+              .lines()
+              .map(String::strip)
+              .filter(line -> !line.isEmpty())
+              .collect(Collectors.joining("\n"));
       List<Integer> path = location.getPathList();
       // A path is a field of FileDescriptorProto, the index in it, and so on.
       if (!text.isEmpty() && (path.size() == 2 || path.size() == 4)) {

@@ -1,5 +1,6 @@
 package io.mailraft.node.http.admin;
 
+import com.google.common.base.Splitter;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
@@ -80,7 +81,7 @@ final class StatusProblem implements UnframedGrpcErrorHandler {
   /** Returns the error code: {@code InvalidArgument} for {@code INVALID_ARGUMENT}. */
   private static String name(Status.Code code) {
     StringBuilder name = new StringBuilder();
-    for (String word : code.name().split("_", -1)) {
+    for (String word : Splitter.on('_').split(code.name())) {
       name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
     }
     return name.toString();

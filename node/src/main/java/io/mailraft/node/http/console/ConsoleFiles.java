@@ -1,5 +1,9 @@
 package io.mailraft.node.http.console;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
@@ -22,7 +26,6 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
 /**
@@ -78,11 +81,10 @@ public final class ConsoleFiles {
     }
     byte[] content = WebJar.resource(FOLDER + name);
     files.put(name, content);
-    IMPORT
-        .matcher(new String(content, StandardCharsets.UTF_8))
-        .results()
-        .map(found -> found.group(1))
-        .forEach(path -> addModule(resolve(name, path)));
+    Matcher imports = IMPORT.matcher(new String(content, StandardCharsets.UTF_8));
+    while (imports.find()) {
+      addModule(resolve(name, requireNonNull(imports.group(1))));
+    }
   }
 
   /** Returns the name of a module that another one imports with a relative path. */

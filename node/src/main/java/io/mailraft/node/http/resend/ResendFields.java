@@ -1,6 +1,7 @@
 package io.mailraft.node.http.resend;
 
 import com.fasterxml.jackson.core.JsonToken;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.http.v1.OptionsReader;
 import io.mailraft.node.http.v1.SendAt;
 import io.mailraft.node.json.JsonReader;
@@ -18,6 +19,7 @@ import java.util.Optional;
  * value is stored as {@code NAME:VALUE}.
  */
 final class ResendFields implements OptionsReader {
+  private static final TextForm TAG = TextForm.of("A-Za-z0-9_-", 1, Integer.MAX_VALUE);
 
   private final JsonReader reader;
   private final InstantSource clock;
@@ -107,7 +109,7 @@ final class ResendFields implements OptionsReader {
       String field = reader.name();
       reader.next();
       String text = reader.text().string(SubmissionOptions.TAG_CHARS_MAX);
-      if (!text.matches("[A-Za-z0-9_-]+")) {
+      if (!TAG.matches(text)) {
         throw reader.invalid("must contain only ASCII letters, digits, underscores and hyphens");
       }
       switch (field) {

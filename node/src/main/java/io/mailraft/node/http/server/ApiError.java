@@ -1,5 +1,6 @@
 package io.mailraft.node.http.server;
 
+import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.HttpStatus;
 import java.time.Duration;
 import java.util.Optional;
@@ -27,6 +28,10 @@ public record ApiError(
 
   /** Returns an error whose code is derived from the name of its status. */
   public static ApiError of(HttpStatus status, String message) {
-    return of(status, status.reasonPhrase().replaceAll("[^A-Za-z]", ""), message, Optional.empty());
+    return of(
+        status,
+        CharMatcher.forPredicate(Character::isLetter).retainFrom(status.reasonPhrase()),
+        message,
+        Optional.empty());
   }
 }

@@ -6,7 +6,6 @@ import com.samskivert.mustache.Template;
 import io.mailraft.node.json.JsonInputException;
 import java.io.Writer;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /**
  * Mustache template of a message field. The template can read only the data of its recipient:
@@ -24,15 +23,15 @@ final class MergeTemplate {
   static final int COMMENTS_MAX = 200;
 
   /** Start of a section, or of a block, which nests in the same way. */
-  private static final Pattern SECTION = Pattern.compile("\\{\\{\\s*[#^$<]");
+  private static final String SECTION = "#^$<";
 
-  private static final Pattern COMMENT = Pattern.compile("\\{\\{\\s*!");
+  private static final String COMMENT = "!";
 
   /**
    * Change of delimiters, which would hide sections from the count, and inclusion of other
    * templates.
    */
-  private static final Pattern FORBIDDEN = Pattern.compile("\\{\\{\\s*[=><]");
+  private static final String FORBIDDEN = "=><";
 
   private static final Mustache.Compiler PLAIN =
       Mustache.compiler()
@@ -65,7 +64,7 @@ final class MergeTemplate {
       throw JsonInputException.field(
           path, "the template is longer than " + TEMPLATE_CHARS_MAX + " characters");
     }
-    if (FORBIDDEN.matcher(text).find()) {
+    if (countTags(FORBIDDEN, text) > 0) {
       throw JsonInputException.field(
           path,
           "the template contains {{>, {{< or {{=; partials and other delimiters are not supported");
@@ -81,11 +80,25 @@ final class MergeTemplate {
     }
   }
 
-  private void checkCount(int max, String what, Pattern pattern, String text)
+  private void checkCount(int max, String what, String kinds, String text)
       throws JsonInputException {
-    if (pattern.matcher(text).results().limit(max + 1L).count() > max) {
+    if (countTags(kinds, text) > max) {
       throw JsonInputException.field(path, "the template has more than " + max + " " + what);
     }
+  }
+
+  /** Returns the number of tags that begin with one of some characters. */
+  private static int countTags(String kinds, String text) {
+    int count = 0;
+    for (int open = text.indexOf("{{"); open >= 0; open = text.indexOf("{{", open + 1)) {
+      int first = open + 2;
+      // The library trims tags, which also removes control characters.
+      while (first < text.length() && text.charAt(first) <= ' ') {
+        first++;
+      }
+      count += first < text.length() && kinds.indexOf(text.charAt(first)) >= 0 ? 1 : 0;
+    }
+    return count;
   }
 
   /**

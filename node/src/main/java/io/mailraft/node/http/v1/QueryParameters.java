@@ -1,5 +1,6 @@
 package io.mailraft.node.http.v1;
 
+import io.mailraft.config.TextForm;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
@@ -90,7 +91,7 @@ public final class QueryParameters {
     if (text.isEmpty()) {
       return LIMIT_DEFAULT;
     }
-    int limit = text.get().matches("[0-9]{1,4}") ? Integer.parseInt(text.get()) : 0;
+    int limit = TextForm.digits(4).matches(text.get()) ? Integer.parseInt(text.get()) : 0;
     if (limit < 1 || limit > MessageHistory.PAGE_MAX) {
       throw invalid("limit", "must be a number from 1 to " + MessageHistory.PAGE_MAX);
     }

@@ -2,6 +2,7 @@ package io.mailraft.node.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.config.TextForm;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.submission.ApiClient;
@@ -67,7 +68,7 @@ final class OrderEndpoints {
   /** Returns the number of the delivery, in hex digits as in the lists. */
   private static int seq(HttpCall exchange) throws ApiException {
     String text = exchange.path("seq");
-    int seq = text.matches("[0-9a-fA-F]{1,7}") ? Integer.parseInt(text, 16) : 0;
+    int seq = TextForm.of("0-9a-fA-F", 1, 7).matches(text) ? Integer.parseInt(text, 16) : 0;
     if (seq < 1) {
       throw unknown(exchange);
     }

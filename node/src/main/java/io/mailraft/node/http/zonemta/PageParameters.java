@@ -1,5 +1,6 @@
 package io.mailraft.node.http.zonemta;
 
+import io.mailraft.config.TextForm;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
@@ -20,7 +21,7 @@ final class PageParameters {
     if (parameter.isEmpty()) {
       return QueueBrowser.PAGE_MAX;
     }
-    boolean number = parameter.get().matches("[0-9]{1,4}");
+    boolean number = TextForm.digits(4).matches(parameter.get());
     int limit = number ? Integer.parseInt(parameter.get()) : 0;
     if (limit < 1 || limit > QueueBrowser.PAGE_MAX) {
       throw new JsonInputException(

@@ -1,5 +1,6 @@
 package io.mailraft.node.http.zonemta;
 
+import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
@@ -58,7 +59,7 @@ final class QueuedEndpoint implements BlockingCalls.Call {
   }
 
   private String position(String start) throws JsonInputException {
-    if (start.matches("[0-9]*")) {
+    if (CharMatcher.inRange('0', '9').matchesAllOf(start)) {
       return start;
     }
     try {

@@ -1,5 +1,7 @@
 package io.mailraft.queue.raft.ratis;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.queue.raft.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -7,8 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * File with a segment of Ratis' log.

@@ -1,7 +1,10 @@
 package io.mailraft.queue.raft.ratis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.SmallFile;
@@ -12,8 +15,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -102,14 +103,17 @@ public final class VoteFile implements RaftStorageMetadataFile {
       Matcher byRatis = RATIS_FORMAT.matcher(text);
       if (byRatis.matches()) {
         boolean termFirst = byRatis.group(1) != null;
-        return metadata(byRatis.group(termFirst ? 1 : 4), byRatis.group(termFirst ? 2 : 3));
+        return metadata(
+            requireNonNull(byRatis.group(termFirst ? 1 : 4)),
+            requireNonNull(byRatis.group(termFirst ? 2 : 3)));
       }
     }
     Matcher form = FORMAT.matcher(text);
-    if (!form.matches() || !form.group(1).equals(checksum(file, form.group(2)))) {
+    if (!form.matches()
+        || !requireNonNull(form.group(1)).equals(checksum(file, requireNonNull(form.group(2))))) {
       throw new CorruptStoreException(file, "wrong checksum, so its term and vote are unknown");
     }
-    return metadata(form.group(3), form.group(4));
+    return metadata(requireNonNull(form.group(3)), requireNonNull(form.group(4)));
   }
 
   private static RaftStorageMetadata metadata(String term, String votedFor) {
