@@ -18,7 +18,6 @@ final class HookReader {
   static final int CALLS_MAX = 16;
 
   private static final int HOOKS_MAX = 50;
-  private static final int CODE_CHARS_MAX = 100_000;
 
   /** Letters, because the name is part of file names, thread names and metrics. */
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,39}");
@@ -68,17 +67,7 @@ final class HookReader {
     }
     return new ScriptConfig(
         name,
-        section
-            .value(
-                "code",
-                text -> {
-                  if (text.length() > CODE_CHARS_MAX) {
-                    throw new IllegalArgumentException(
-                        text.length() + " characters; expected at most " + CODE_CHARS_MAX);
-                  }
-                  return text;
-                })
-            .orElse(""),
+        section.value("code", text -> text).orElse(""),
         section.word("onError", OnError.DEFER, OnError.class));
   }
 

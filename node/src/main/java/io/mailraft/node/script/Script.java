@@ -1,5 +1,7 @@
 package io.mailraft.node.script;
 
+import io.mailraft.config.ScriptConfig;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.plugin.ConnectHook;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
@@ -8,6 +10,7 @@ import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import org.mozilla.javascript.Context;
 import org.mozilla.javascript.Function;
@@ -36,7 +39,7 @@ public final class Script {
   private Script(String name, org.mozilla.javascript.Script compiled) throws ScriptException {
     this.name = name;
     this.compiled = compiled;
-    this.hooks = hooks();
+    this.hooks = limited(name, this::hooks);
   }
 
   /**
@@ -45,17 +48,46 @@ public final class Script {
    * @throws ScriptException if the script is invalid; the message names the line
    */
   public static Script compile(String name, String code) throws ScriptException {
-    String source = ScriptSource.prepare(name, code);
-    ScriptableObject shared = Library.SHARED;
-    Context context = ScriptLimits.INSTANCE.begin();
-    try {
-      assert shared.isSealed();
-      return new Script(name, context.compileString(source, name, 1, null));
-    } catch (RhinoException e) {
-      throw failure(name, e);
-    } finally {
-      Context.exit();
+    if (code.length() > ScriptConfig.CODE_CHARS_MAX) {
+      throw new ScriptException(
+          "%s: %d characters; expected at most %d"
+              .formatted(name, code.length(), ScriptConfig.CODE_CHARS_MAX));
     }
+    return new Script(
+        name,
+        limited(
+            name,
+            context -> {
+              ScriptSyntax.check(name, code);
+              return context.compileString(code, name, 1, null);
+            }));
+  }
+
+  /** Code that uses Rhino. */
+  private interface Work<T> {
+    T run(Context context) throws ScriptException;
+  }
+
+  /** Runs code within the limits, on a platform thread, whose allocation the JVM measures. */
+  private static <T> T limited(String name, Work<T> work) throws ScriptException {
+    return ComputePool.SHARED.run(
+        "script " + name,
+        () -> {
+          // The shared objects must not count as memory of the first script.
+          Objects.requireNonNull(Library.SHARED);
+          Context context = ScriptLimits.INSTANCE.begin();
+          try {
+            return work.run(context);
+          } catch (RhinoException e) {
+            throw new ScriptException(name + ":" + e.lineNumber() + ": " + e.details(), e);
+          } catch (StackOverflowError e) {
+            throw new ScriptException(name + ": calls or expressions are nested too deeply", e);
+          } catch (ScriptLimits.ExceededError | RuntimeException e) {
+            throw new ScriptException(name + ": " + e.getMessage(), e);
+          } finally {
+            Context.exit();
+          }
+        });
   }
 
   /** Returns one hook for each function of the script that has the name of an event. */
@@ -63,50 +95,40 @@ public final class Script {
     return hooks;
   }
 
-  private List<Object> hooks() throws ScriptException {
+  private List<Object> hooks(Context context) throws ScriptException {
     List<Object> found = new ArrayList<>();
-    Context context = ScriptLimits.INSTANCE.begin();
-    try {
-      Scriptable scope = scope(context);
-      if (isFunction("connect", scope)) {
-        found.add(
-            (ConnectHook)
-                client -> call("connect", (objects, _) -> new Object[] {objects.client(client)}));
-      }
-      if (isFunction("sender", scope)) {
-        found.add(
-            (SenderHook)
-                (client, sender) ->
-                    call("sender", (objects, _) -> new Object[] {objects.client(client), sender}));
-      }
-      if (isFunction("recipient", scope)) {
-        found.add(
-            (RecipientHook)
-                (client, sender, recipient) ->
-                    call(
-                        "recipient",
-                        (objects, _) -> new Object[] {objects.client(client), sender, recipient}));
-      }
-      if (isFunction("headers", scope)) {
-        found.add(
-            (HeaderHook)
-                message ->
-                    call("headers", (objects, _) -> new Object[] {objects.message(message)}));
-      }
-      if (isFunction("route", scope)) {
-        found.add(
-            (RoutingHook)
-                (message, recipient, zone) ->
-                    call(
-                        "route",
-                        (objects, _) -> new Object[] {objects.message(message), recipient, zone}));
-      }
-    } catch (RhinoException e) {
-      throw failure(name, e);
-    } catch (ScriptLimits.ExceededError | StackOverflowError | IllegalStateException e) {
-      throw new ScriptException(name + ": " + e.getMessage(), e);
-    } finally {
-      Context.exit();
+    Scriptable scope = scope(context);
+    if (isFunction("connect", scope)) {
+      found.add(
+          (ConnectHook)
+              client -> call("connect", (objects, _) -> new Object[] {objects.client(client)}));
+    }
+    if (isFunction("sender", scope)) {
+      found.add(
+          (SenderHook)
+              (client, sender) ->
+                  call("sender", (objects, _) -> new Object[] {objects.client(client), sender}));
+    }
+    if (isFunction("recipient", scope)) {
+      found.add(
+          (RecipientHook)
+              (client, sender, recipient) ->
+                  call(
+                      "recipient",
+                      (objects, _) -> new Object[] {objects.client(client), sender, recipient}));
+    }
+    if (isFunction("headers", scope)) {
+      found.add(
+          (HeaderHook)
+              message -> call("headers", (objects, _) -> new Object[] {objects.message(message)}));
+    }
+    if (isFunction("route", scope)) {
+      found.add(
+          (RoutingHook)
+              (message, recipient, zone) ->
+                  call(
+                      "route",
+                      (objects, _) -> new Object[] {objects.message(message), recipient, zone}));
     }
     if (found.isEmpty()) {
       throw new ScriptException(
@@ -124,44 +146,30 @@ public final class Script {
     ScriptableObject scope = (ScriptableObject) context.newObject(Library.SHARED);
     scope.setPrototype(Library.SHARED);
     scope.setParentScope(null);
-    // A script could otherwise define a variable with this name, and avoid the limits.
-    scope.defineProperty(
-        ScriptSource.CHARGE,
-        Library.SHARED.get(ScriptSource.CHARGE, Library.SHARED),
-        ScriptableObject.DONTENUM | ScriptableObject.READONLY | ScriptableObject.PERMANENT);
     compiled.exec(context, scope, scope);
     return scope;
   }
 
   private Decision call(String event, Arguments arguments) throws ScriptException {
-    Context context = ScriptLimits.INSTANCE.begin();
-    try {
-      Scriptable scope = scope(context);
-      Function function = (Function) scope.get(event, scope);
-      Object result =
-          function.call(
-              context, scope, scope, arguments.apply(new ScriptObjects(context, scope), context));
-      if (result instanceof ScriptLibrary.DecisionValue value) {
-        return value.decision();
-      }
-      if (result == null || Undefined.isUndefined(result)) {
-        return Decision.CONTINUE;
-      }
-      throw new ScriptException(
-          name
-              + ": "
-              + event
-              + " must return nothing, or refuse(...), defer(...), hold(...), zone(...) or discard(...)");
-    } catch (RhinoException e) {
-      throw failure(name, e);
-    } catch (ScriptLimits.ExceededError | StackOverflowError | IllegalStateException e) {
-      throw new ScriptException(name + ": " + e.getMessage(), e);
-    } finally {
-      Context.exit();
-    }
+    return limited(name, context -> call(context, event, arguments));
   }
 
-  private static ScriptException failure(String name, RhinoException cause) {
-    return new ScriptException(name + ":" + cause.lineNumber() + ": " + cause.details(), cause);
+  private Decision call(Context context, String event, Arguments arguments) throws ScriptException {
+    Scriptable scope = scope(context);
+    Function function = (Function) scope.get(event, scope);
+    Object result =
+        function.call(
+            context, scope, scope, arguments.apply(new ScriptObjects(context, scope), context));
+    if (result instanceof ScriptLibrary.DecisionValue value) {
+      return value.decision();
+    }
+    if (result == null || Undefined.isUndefined(result)) {
+      return Decision.CONTINUE;
+    }
+    throw new ScriptException(
+        name
+            + ": "
+            + event
+            + " must return nothing, or refuse(...), defer(...), hold(...), zone(...) or discard(...)");
   }
 }

@@ -13,6 +13,7 @@ import org.mozilla.javascript.ScriptableObject;
 import org.mozilla.javascript.SerializableCallable;
 import org.mozilla.javascript.Symbol;
 import org.mozilla.javascript.Undefined;
+import org.mozilla.javascript.regexp.NativeRegExp;
 
 /**
  * Functions that scripts can use: a part of the standard library whose time and memory are limited,
@@ -44,6 +45,16 @@ final class ScriptLibrary {
           "undefined");
 
   private static final Set<String> OBJECT = Set.of("prototype", "keys", "values", "entries");
+
+  private static final Set<String> OBJECT_PROTOTYPE =
+      Set.of("constructor", "hasOwnProperty", "toString", "valueOf");
+
+  /** Functions of strings whose first argument can be a regular expression. */
+  private static final Set<String> MATCHING =
+      Set.of("match", "replace", "replaceAll", "search", "split");
+
+  /** Comparisons of characters that count as one step in the search for a string. */
+  private static final int COMPARISONS_PER_STEP = 1_000;
 
   private static final Set<String> STRING =
       Set.of(
@@ -133,6 +144,9 @@ final class ScriptLibrary {
       keep(string, STRING);
       keep(array, ARRAY);
       keep(function, FUNCTION);
+      keep(prototype(global, "Object"), OBJECT_PROTOTYPE);
+      // This function prints all objects that an error refers to, in one instruction.
+      prototype(global, "Error").delete("toSource");
       keep((Scriptable) global.get("Object", global), OBJECT);
       keep((Scriptable) global.get("String", global), STRING_CONSTRUCTOR);
       Object isArray = ((Scriptable) global.get("Array", global)).get("isArray", global);
@@ -153,14 +167,6 @@ final class ScriptLibrary {
           array,
           "toString",
           (cx, scope, self, _) -> join.call(cx, scope, self, new Object[0]));
-      define(
-          global,
-          global,
-          ScriptSource.CHARGE,
-          (cx, _, _, values) -> {
-            ScriptLimits.charge(cx, size(values[0]));
-            return values[0];
-          });
       decisions(global);
       // The interpreter needs the names of these prototypes, but scripts cannot call the objects.
       Scriptable arrays = holder(context, global, "Array", array);
@@ -224,28 +230,96 @@ final class ScriptLibrary {
   /** Replaces a function by one that counts the size of its input and result. */
   private static void limit(Scriptable global, Scriptable object, String name) {
     Function original = (Function) object.get(name, object);
+    boolean ofString = object.getClassName().equals("String");
     define(
         global,
         object,
         name,
         (context, scope, self, arguments) -> {
-          if (object instanceof NativeArray && !(self instanceof NativeArray)) {
-            throw ScriptRuntime.typeError(name + " is only available for arrays");
+          Scriptable target = self;
+          if (ofString) {
+            target = checkString(context, global, name, self, arguments);
+          } else if (object instanceof NativeArray) {
+            checkArray(context, name, self, arguments);
+          } else if (OBJECT.contains(name) && arguments.length > 0) {
+            checkProperties(context, global, arguments[0]);
           }
-          long length = size(self);
-          ScriptLimits.charge(context, length);
           for (Object argument : arguments) {
-            ScriptLimits.charge(context, argument instanceof CharSequence text ? text.length() : 0);
+            boolean counts = argument instanceof CharSequence || argument instanceof NativeArray;
+            ScriptLimits.charge(context, counts ? size(argument) : 0);
           }
-          switch (name) {
-            case "join" -> checkJoin(context, self, arguments);
-            case "replace", "replaceAll" -> checkReplacement(context, length, arguments);
-            default -> {}
+          Object result =
+              original.call(
+                  context,
+                  scope,
+                  target,
+                  name.equals("split") ? withElementsMax(arguments) : arguments);
+          if (result instanceof CharSequence text) {
+            ScriptLimits.chargeString(context, text.length());
+          } else {
+            ScriptLimits.charge(context, size(result));
           }
-          Object result = original.call(context, scope, self, arguments);
-          ScriptLimits.charge(context, size(result));
           return result;
         });
+  }
+
+  /**
+   * Counts the work of a function of strings. Objects are converted first, because they could
+   * return a short text for the check and a long one for the function.
+   *
+   * @param arguments are replaced by their converted values
+   * @return the string on which the function is called
+   */
+  private static Scriptable checkString(
+      Context context, Scriptable global, String name, Scriptable self, Object[] arguments) {
+    // The conversion of a String object calls these two functions.
+    if (name.equals("toString") || name.equals("valueOf")) {
+      return self;
+    }
+    String text = ScriptRuntime.toString(self);
+    boolean replaces = name.equals("replace") || name.equals("replaceAll");
+    for (int i = 0; i < arguments.length; i++) {
+      if (i == 0 && MATCHING.contains(name) && arguments[i] instanceof NativeRegExp pattern) {
+        // A copy has no function exec of the script, whose results would have no limit.
+        arguments[i] = context.newObject(global, "RegExp", new Object[] {pattern});
+      } else if (arguments[i] instanceof Scriptable object
+          && !(replaces && i == 1 && object instanceof Function)) {
+        arguments[i] = ScriptRuntime.toString(object);
+      }
+    }
+    long searched = arguments.length == 0 || name.equals("concat") ? 0 : size(arguments[0]);
+    ScriptLimits.charge(context, text.length() + text.length() * searched / COMPARISONS_PER_STEP);
+    if (replaces) {
+      checkReplacement(context, text.length(), arguments);
+    }
+    return ScriptRuntime.toObject(context, global, text);
+  }
+
+  /** Returns arguments of split with which it stops after one element too many. */
+  private static Object[] withElementsMax(Object[] arguments) {
+    Object[] limited = {Undefined.instance, Undefined.instance};
+    System.arraycopy(arguments, 0, limited, 0, Math.min(arguments.length, limited.length));
+    if (Undefined.isUndefined(limited[1]) || ScriptRuntime.toUint32(limited[1]) > ELEMENTS_MAX) {
+      limited[1] = ELEMENTS_MAX + 1;
+    }
+    return limited;
+  }
+
+  /** Counts the properties of a string, which has one for each character, as those of an array. */
+  private static void checkProperties(Context context, Scriptable global, Object value) {
+    Scriptable object = ScriptRuntime.toObject(context, global, value);
+    ScriptLimits.charge(context, object.getClassName().equals("String") ? size(object) : 0);
+  }
+
+  private static void checkArray(
+      Context context, String name, Scriptable self, Object[] arguments) {
+    if (!(self instanceof NativeArray)) {
+      throw ScriptRuntime.typeError(name + " is only available for arrays");
+    }
+    if (name.equals("join")) {
+      checkJoin(context, self, arguments);
+    }
+    ScriptLimits.charge(context, size(self));
   }
 
   /** Returns the length of a string or array; 1 for other values. */
@@ -267,7 +341,10 @@ final class ScriptLibrary {
 
   /** Counts the result of join. Elements must be simple, because arrays can contain each other. */
   private static void checkJoin(Context context, Scriptable array, Object[] arguments) {
-    long separator = arguments.length == 0 ? 1 : ScriptRuntime.toString(arguments[0]).length();
+    if (arguments.length > 0 && arguments[0] instanceof Scriptable object) {
+      arguments[0] = ScriptRuntime.toString(object);
+    }
+    long separator = arguments.length == 0 ? 1 : size(arguments[0]);
     int count = (int) size(array);
     for (int i = 0; i < count; i++) {
       Object element = ScriptableObject.getProperty(array, i);
@@ -290,14 +367,14 @@ final class ScriptLibrary {
               "replacement",
               1,
               (cx, scope, self, matched) -> {
-                Object result = function.call(cx, scope, self, matched);
-                ScriptLimits.charge(cx, size(result));
+                String result = ScriptRuntime.toString(function.call(cx, scope, self, matched));
+                ScriptLimits.charge(cx, result.length());
                 return result;
               });
       return;
     }
     String replacement = ScriptRuntime.toString(arguments[1]);
-    long each = replacement.length() + (replacement.indexOf('$') < 0 ? 0 : length);
+    long each = replacement.length() + replacement.chars().filter(c -> c == '$').count() * length;
     ScriptLimits.charge(context, each * (length + 1));
   }
 

@@ -9,11 +9,12 @@
  * <h2>Invariants</h2>
  *
  * The result of a call depends on its arguments only: there are no variables that outlive it.
- * Limits count steps and not time, so that they do not depend on the load.
+ * Limits count steps, allocated bytes and CPU time, so that they do not depend on the load.
  *
  * <h2>Threads</h2>
  *
- * A call runs on the thread of the client's session. It does no I/O and ends after milliseconds.
+ * A call runs on a platform thread, because the JVM does not measure the allocation of virtual
+ * threads. It does no I/O and ends after milliseconds.
  *
  * <h2>Failure</h2>
  *
@@ -23,12 +24,11 @@
  * <h2>Security</h2>
  *
  * Scripts have no access to Java, files, the network or other scripts. Their standard library
- * contains only functions whose memory can be limited.
+ * contains only functions whose memory can be limited before they run.
  *
  * <h2>Known limits</h2>
  *
- * There are no modules, maps, sets, typed arrays, generators, JSON and spread syntax. Default
- * values of parameters must be constants.
+ * There are no modules, maps, sets, typed arrays, generators, JSON and spread syntax.
  */
 @NullMarked
 package io.mailraft.node.script;

@@ -3,19 +3,24 @@ package io.mailraft.node.script;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.SenderHook;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scripts and their limits. */
@@ -61,10 +66,16 @@ class ScriptTest {
     assertThat(value("(() => { let s = ''; for (let x of [1, 2]) s += x; return s })()"))
         .isEqualTo("12");
     assertThat(value("1 + 2 * 3 + (4 + 5) + 'x'")).isEqualTo("16x");
+    assertThat(value("'a b c'.split(/ /, 2).join() + 'a'.split() + 'ab'.replace('a', '$&$&')"))
+        .isEqualTo("a,baaab");
+    assertThat(value("sender.match(/N/gi).length + new String('a').concat({}).toUpperCase()"))
+        .isEqualTo("2A[OBJECT OBJECT]");
+    assertThat(value("new Date(0).toISOString() + new Date(0).toLocaleString()")).contains("1970");
     assertThat(value("-1 + 2")).isEqualTo("1");
     assertThat(value("-1 * 2 + 5 + -'3' + typeof sender + !sender")).isEqualTo("0stringfalse");
     assertThat(value("typeof sender + ' ' + `${-1 + sender.length}`")).isEqualTo("string 14");
     assertThat(value("((a, b = 2) => a + b)(1)")).isEqualTo("3");
+    assertThat(value("(function (a, b = a + 1) { return b })(1)")).isEqualTo("2");
   }
 
   @Test
@@ -135,15 +146,156 @@ class ScriptTest {
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(60));
   }
 
+  /** Defines {@code s}, a string of the maximum length, and {@code o}, which converts to it. */
+  private static final String LONG =
+      "let s = 'xx';" + "s += s;".repeat(16) + "const o = { toString: () => s };";
+
+  /** Scripts that try to do much work in one instruction, or without a jump. */
+  static List<String> large() {
+    String spaces = "let s = '  ';" + "s += s;".repeat(16);
+    String second = "let n = 0; const late = { toString: () => n++ ? s : '' };";
+    String sparse = "const a = []; a.length = 2000000000;";
+    return List.of(
+        "let s = 'x';" + "s += s;".repeat(30) + "s[0]",
+        "let s = 'x';" + "s = `${s}${s}`;".repeat(30) + "s[0]",
+        "let s = 'x';" + "s = -1 + s + -1 + s;".repeat(30) + "s[0]",
+        "let s = 'x'; for (let i = 0; i < 30; i++) s = !0 + s + typeof 0 + s; s[0]",
+        "let s = 'x'; for (let i = 0; i < 30; i++) s = new Error(s + s).message; s[0]",
+        LONG + "''.concat(" + "o,".repeat(1500) + "o)",
+        LONG + "const a = []; a.length = 9999; a.join(o)",
+        LONG + second + "const a = []; a.length = 9999; a.join(late); throw 1",
+        LONG + second + "s.slice(0, 9999).replace(/x/g, late)",
+        LONG + second + "''.replace.call(late, /x/g, s.slice(0, 9999))",
+        LONG + "s.slice(0, 9999).replace(/x/g, () => o)",
+        LONG + "s.slice(0, 9999).replaceAll('x', o)",
+        LONG + "s.slice(0, 700).replace(/x/g, '" + "$`".repeat(350) + "')",
+        LONG + "[" + "RegExp(s),".repeat(350) + "]",
+        LONG + "[" + "new RegExp(o),".repeat(250) + "]",
+        LONG + "[" + "/x/.compile(s),".repeat(250) + "]",
+        LONG + "s = s.slice(0, 30000); [" + "RegExp(s),".repeat(350) + "]",
+        LONG + "[" + "s.split(''),".repeat(300) + "]",
+        LONG + "[" + "Object.keys(o + ''),".repeat(150) + "]",
+        LONG + "const a = []; for (;;) a.push(Object.entries(new String(s)))",
+        LONG + "const a = []; for (;;) a.push(/x*/.exec(o), s.match(/x/g))",
+        LONG + "const f = () => { for (let k in s) f() }; f()",
+        LONG + "const a = []; for (;;) try { null[s] } catch (e) { a.push(e) }",
+        LONG + "for (;;) s.indexOf(s.slice(65536) + 'y')",
+        "let p = '(x?)';" + "p += p;".repeat(14) + "for (;;) RegExp(p).exec('xxxx')",
+        "let p = '[^a]';" + "p += p;".repeat(14) + "for (;;) RegExp(p).exec(p)",
+        "let p = '(';" + "p += p;".repeat(16) + "RegExp(p)",
+        "/(?:(?:x?){60000}){60000}y/.test('x'); throw 1",
+        "const r = /x/; r.exec = () => ({ length: 2e9, index: 0 }); 'x'.replace(r, ''); throw 1",
+        "'x'.replace({ __proto__: /x/, flags: '', exec: () => ({ length: 2e9 }) }, ''); throw 1",
+        spaces + "for (;;) +s",
+        sparse + "[].concat(a)",
+        sparse + "a.reverse()",
+        sparse + "a.unshift(1)",
+        sparse + "a.fill(0)",
+        sparse + "String(a)",
+        sparse + "Math.max.apply(null, a)",
+        sparse + "for (let x of a);",
+        "const a = [1]; a.join({ toString() { a.length = 2e9; return 'x' } })",
+        "let a = {}; for (let i = 0; i < 40; i++) a = { a, b: a }; a.toSource()",
+        "let e = Error(); for (let i = 0; i < 40; i++) { e = Error(); e.name = e.message = this.l; this.l = e } e.toSource()",
+        "let e = Error('x'); for (let i = 0; i < 40; i++) { let n = Error(); n.name = n.message = e; e = n } '' + e",
+        "function "
+            + "f".repeat(1000)
+            + "(n, g) { return n ? g(n - 1, g) : ["
+            + "Error().stack,".repeat(130)
+            + "] }"
+            + "const g = "
+            + "f".repeat(1000)
+            + "; g(190, g); throw 1",
+        "(1).toFixed(1e9)",
+        "'x'.padStart(1e9)",
+        "JSON.stringify([])",
+        "BigInt(2) ** BigInt(2e9)",
+        "new Uint8Array(2e9)",
+        "Array.from({ length: 2e9 })");
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("large")
+  void i13_no_instruction_allocates_much_more_than_the_limit(String body) throws Exception {
+    Script script = Script.compile("policy", "function sender() {" + body + "}");
+    SenderHook hook = (SenderHook) script.events().getFirst();
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    assertThatThrownBy(() -> hook.sender(CLIENT, "")).isInstanceOf(ScriptException.class);
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before)
+        .isLessThan(3 * ScriptLimits.ALLOCATED_BYTES_MAX);
+  }
+
+  @Test
+  void i13_memory_is_also_measured_for_a_caller_on_a_virtual_thread() {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      assertThatThrownBy(
+              () ->
+                  threads
+                      .submit(() -> sender(LONG + "s = s.slice(0, 30000); for (;;) RegExp(s)"))
+                      .get())
+          .hasMessageContaining("policy: the script has allocated more than 16 MiB");
+    }
+  }
+
+  @Test
+  void i13_the_length_of_code_is_limited() {
+    assertThatThrownBy(() -> sender("a;".repeat(2_048))).hasMessageContaining("at most 4096");
+    assertThatThrownBy(() -> sender("(".repeat(4_000))).isInstanceOf(ScriptException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "const { a = X } = {}",
+        "const [a = X] = []",
+        "const { a: { b = X } = {} } = {}",
+        "const { a: [b] = [X] } = {}",
+        "let a; ({ a = X } = {})",
+        "let a; [a = X] = []",
+        "const { [X]: a } = {}",
+        "(({ a = X }) => a)({})",
+        "(({ a } = { a: X }) => a)()",
+        "(function ([a = X]) {})([])",
+        "(function ({ a } = { a: X }) {})()",
+        "(function (a = X) {})()",
+        "((a = X) => a)()",
+        "({ [X]: 1 })",
+        "({ get a() { return X } }).a",
+        "({ a(b = X) {} }).a()",
+        "`${X}`",
+        "client?.[X]",
+        "client?.a ?? X",
+        "for (let [a = X] of [[]]);",
+        "for (let a in X);",
+        "try { throw {} } catch ({ a = X }) {}",
+        "try { throw 1 } catch (e if X) {}",
+        "try {} finally { X }",
+        "switch (1) { case X: }",
+        "label: { X }",
+        "new Error(X)",
+        "[X for (a in [1])]",
+        "(X for (a in [1])).next()",
+        "let (a = X) a",
+      })
+  void i13_expressions_without_a_limit_are_refused_in_each_position(String position) {
+    for (String expression : List.of("2n", "[...'a']", "({ ...'a' })", "Math.max(...'a')")) {
+      String code = "function sender() {" + position.replace("X", expression) + "}";
+      assertThatThrownBy(() -> Script.compile("policy", code), code)
+          .isInstanceOf(ScriptException.class);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
         "function sender( {",
+        "const sender = a => { const [b, ...c] = a }",
+        "const sender = a => { const { b, ...c } = a }",
         "function other() {}",
         "const sender = () => 2n ** 100000000n",
         "const sender = () => [...'abc']",
         "function* sender() {}",
-        "const sender = () => $charge('x')",
         "while (true) {} function sender() {}",
       })
   void invalid_scripts_are_refused(String code) {
