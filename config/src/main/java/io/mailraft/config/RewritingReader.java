@@ -132,13 +132,14 @@ final class RewritingReader {
     List<DomainPattern> own = section.selection("ownDomains", DOMAINS_MAX, DomainPattern::parse);
     List<String> srsZones =
         section.selection("zones", DOMAINS_MAX, text -> WebhookReader.zone(text, zones));
+    boolean shortHashes = section.flag("acceptShortHashes", false);
     if (rewriting.has("srs") && section.isMappingOrAbsent()) {
       require(section, "domain", "give a domain whose MX record leads to this cluster");
       require(section, "secret", "give the name of a stored secret: mailraft secret set NAME");
       require(section, "ownDomains", "list the domains whose senders stay as they are");
     }
     section.end();
-    return domain.map(name -> new SrsSettings(name, secrets, own, srsZones));
+    return domain.map(name -> new SrsSettings(name, secrets, own, srsZones, shortHashes));
   }
 
   private static String srsDomain(String text) {

@@ -55,7 +55,7 @@ final class RewritingWriter {
     list(flow, "secret", srs.secrets());
     list(flow, "ownDomains", srs.ownDomains());
     list(flow, "zones", srs.zones());
-    return flow;
+    return srs.acceptShortHashes() ? flow.add("acceptShortHashes: true") : flow;
   }
 
   private static StringJoiner header(HeaderRule rule) {

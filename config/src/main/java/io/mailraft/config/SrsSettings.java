@@ -10,9 +10,14 @@ import java.util.List;
  * @param ownDomains domains whose senders are kept
  * @param zones zones whose mail gets new senders; empty: all zones, except those that log in to a
  *     provider, because providers accept only certain envelope senders
+ * @param acceptShortHashes whether addresses with the short hashes of other servers are valid
  */
 public record SrsSettings(
-    String domain, List<String> secrets, List<DomainPattern> ownDomains, List<String> zones) {
+    String domain,
+    List<String> secrets,
+    List<DomainPattern> ownDomains,
+    List<String> zones,
+    boolean acceptShortHashes) {
 
   /** Returns whether senders of a domain are kept. */
   public boolean isOwn(String senderDomain) {

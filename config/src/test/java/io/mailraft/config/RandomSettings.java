@@ -172,7 +172,8 @@ final class RandomSettings {
                     "srs.example.com",
                     List.of("srs-2026", "srs-2025"),
                     List.of(DomainPattern.parse("example.com")),
-                    zones)),
+                    zones,
+                    random.nextBoolean())),
         List.of(
             new HeaderRule(List.of("x-internal-*"), Map.of("X-A", template), Map.of(), condition),
             new HeaderRule(List.of(), Map.of(), Map.of("X-B", template), condition)),

@@ -115,7 +115,7 @@ hooks:
 rewriting:
   addresses:
     - { match: "*@*.internal", replace: "*@example.com", in: [envelope_sender, envelope_recipient, header_sender, header_recipient], zones: [bulk], senderDomains: ["*.internal"], recipientDomains: [example.net] }
-  srs: { domain: srs.example.com, secret: [srs-2026, srs-2025], ownDomains: [example.com], zones: [bulk] }
+  srs: { domain: srs.example.com, secret: [srs-2026, srs-2025], ownDomains: [example.com], zones: [bulk], acceptShortHashes: true }
   headers:
     - { remove: X-Mailer, set: { Subject: "[Test] {value}" }, add: { X-Account: "{account}" }, zones: bulk, senderDomains: example.com, recipientDomains: example.net }
   copies:

@@ -348,7 +348,7 @@ class IncomingReportsTest {
                     .anyMatch(message -> message.recipients().contains("a@fwd.example")));
     String sender = returnPath("a@fwd.example");
     assertThat(sender)
-        .matches("SRS0=[^=]{4}=[A-Z2-7]{2}=elsewhere\\.example=alice@srs\\.example\\.com");
+        .matches("SRS0=[^=]{10}=[A-Z2-7]{2}=elsewhere\\.example=alice@srs\\.example\\.com");
     assertThat(report("bounce", sender.replace("=alice@", "=mallory@")))
         .contains("550", "No such forwarded sender");
     assertThat(report("bounce", sender.toLowerCase(Locale.ROOT))).startsWith("250 ");

@@ -88,7 +88,7 @@ public final class ReportProcessor {
   MessageId process(String recipient, byte[] beginning, Envelope envelope, Upload upload)
       throws QueueException {
     if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
-      if (!forwardedLimiter.admit(original.address())) {
+      if (!forwardedLimiter.admit(AsciiCase.lower(original.address()))) {
         throw new QueueException(
             Reason.BUSY, "too much mail to " + recipient + " today, send it later");
       }

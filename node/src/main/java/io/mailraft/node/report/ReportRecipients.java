@@ -3,8 +3,10 @@ package io.mailraft.node.report;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ReportSettings;
 import io.mailraft.node.smtp.RecipientDomains;
+import io.mailraft.node.srs.ForgeryLimiter;
 import io.mailraft.node.srs.SrsSenders;
 import io.mailraft.router.EmailAddresses;
+import java.net.InetAddress;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -25,7 +27,7 @@ public final class ReportRecipients implements RecipientDomains {
   private static final Refusal NO_KEY =
       new Refusal(451, "4.3.0", "Return paths cannot be checked now, try again later");
   private static final Refusal NOT_HERE = new Refusal(550, "5.7.1", "Relaying denied");
-  private static final Refusal FORGED = new Refusal(550, "5.1.1", "No such return path");
+  private static final Refusal FORGED = new Refusal(550, "5.1.1", "No such return path", true);
   private static final Refusal EXPIRED = new Refusal(550, "5.1.1", "The return path has expired");
 
   private final Supplier<Optional<ReportSettings>> settings;
@@ -53,16 +55,26 @@ public final class ReportRecipients implements RecipientDomains {
   }
 
   @Override
-  public Optional<Refusal> refusal(String recipient) {
-    return switch (forwarded.reverse(recipient)) {
-      case SrsSenders.Recipient.Original _ -> Optional.empty();
-      case SrsSenders.Recipient.Refused refused ->
-          Optional.of(new Refusal(refused.code(), refused.enhancedCode(), refused.text()));
-      case SrsSenders.Recipient.Other _ -> otherRefusal(recipient);
-    };
+  public Optional<Refusal> refusal(String recipient, InetAddress client) {
+    ForgeryLimiter forgeries = forwarded.forgeries();
+    // The reply must not show whether the address is valid.
+    if (forgeries.isBlocked(client) && !isPostmaster(localPart(recipient))) {
+      return Optional.of(Refusal.TOO_MANY_FORGED);
+    }
+    Optional<Refusal> refusal =
+        switch (forwarded.check(recipient, client)) {
+          case SrsSenders.Recipient.Original _ -> Optional.empty();
+          case SrsSenders.Recipient.Refused refused ->
+              Optional.of(
+                  new Refusal(
+                      refused.code(), refused.enhancedCode(), refused.text(), refused.forged()));
+          case SrsSenders.Recipient.Other _ -> otherRefusal(recipient, client);
+        };
+    return refusal.map(
+        found -> found.forged() && forgeries.isExhausted() ? Refusal.TOO_MANY_FORGED : found);
   }
 
-  private Optional<Refusal> otherRefusal(String recipient) {
+  private Optional<Refusal> otherRefusal(String recipient, InetAddress client) {
     Optional<ReportSettings> current = settings.get();
     if (current.isEmpty()) {
       return Optional.of(NO_REPORTS);
@@ -81,7 +93,10 @@ public final class ReportRecipients implements RecipientDomains {
     }
     return switch (returnPaths.check(local)) {
       case VALID -> Optional.empty();
-      case FORGED -> Optional.of(FORGED);
+      case FORGED -> {
+        forwarded.forgeries().count(client);
+        yield Optional.of(FORGED);
+      }
       case EXPIRED -> Optional.of(EXPIRED);
       case UNKNOWN -> Optional.of(NO_KEY);
     };

@@ -21,7 +21,7 @@ public final class SrsRecipients implements RecipientHook, HeaderHook {
 
   @Override
   public Decision recipient(Client client, String sender, String recipient) {
-    return senders.reverse(recipient) instanceof Recipient.Refused refused
+    return senders.check(recipient, client.address()) instanceof Recipient.Refused refused
         ? Decision.refuse(refused.code(), refused.enhancedCode(), refused.text())
         : Decision.CONTINUE;
   }

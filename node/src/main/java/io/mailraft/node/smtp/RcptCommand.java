@@ -74,9 +74,13 @@ final class RcptCommand extends SmtpCommand {
       return Reply.BAD_DOMAIN;
     }
     Optional<RecipientDomains.Refusal> refusal =
-        session.listenerContext().domains().refusal(path.address());
+        session.listenerContext().domains().refusal(path.address(), session.client());
     if (refusal.isPresent()) {
-      return Reply.of(refusal.get().code(), refusal.get().enhanced(), refusal.get().text());
+      RecipientDomains.Refusal sent =
+          refusal.get().forged() && !session.countForgedAddress()
+              ? RecipientDomains.Refusal.TOO_MANY_FORGED
+              : refusal.get();
+      return Reply.of(sent.code(), sent.enhanced(), sent.text());
     }
     HookDecision decision = HookDecision.NONE;
     try (HookChain hooks = session.listenerContext().context().hooks()) {

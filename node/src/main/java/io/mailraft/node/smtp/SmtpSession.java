@@ -38,6 +38,9 @@ final class SmtpSession {
   /** Limit of failed logins in one session. */
   static final int FAILED_LOGINS_MAX = 5;
 
+  /** Limit of recipients with a wrong signature in one session. */
+  static final int FORGED_ADDRESSES_MAX = 5;
+
   /** Timeout of the PROXY header. The protocol requires at least three seconds. */
   private static final long PROXY_HEADER_NANOS = 5_000_000_000L;
 
@@ -63,6 +66,7 @@ final class SmtpSession {
   private Optional<Account> account = Optional.empty();
   private HookDecision connectDecision = HookDecision.NONE;
   private int failedLogins;
+  private int forgedAddresses;
   private boolean begun;
   private Optional<MailTransaction> transaction = Optional.empty();
   private int badCommands;
@@ -301,6 +305,11 @@ final class SmtpSession {
     } else {
       refuse(reply);
     }
+  }
+
+  /** Counts a recipient with a wrong signature. Returns false if the session must end. */
+  boolean countForgedAddress() {
+    return ++forgedAddresses < FORGED_ADDRESSES_MAX;
   }
 
   /** Called for a MAIL command. If it is refused, the commands after it do not count as errors. */

@@ -2,16 +2,15 @@ package io.mailraft.node.srs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mailraft.config.AsciiCase;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -29,24 +28,73 @@ final class SrsAddress {
   static final int VALID_DAYS = 21;
 
   private static final int LOCAL_OCTETS_MAX = 64;
-  private static final int HASH_CHARS = 4;
+
+  /** About 52 bits, because upper and lower case are equal. */
+  private static final int HASH_CHARS = 10;
+
+  /** Default of other implementations. One of about two million guesses is right. */
+  private static final int SHORT_HASH_CHARS = 4;
+
+  private static final int TAG_CHARS = "SRS0".length();
+  private static final int DAY_CHARS = 2;
   private static final String BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
   /** Days after which the same texts return: two characters of Base32. */
   private static final int DAYS = 1 << 10;
 
-  private static final Pattern SRS0 = Pattern.compile("SRS0([-+=].+)", Pattern.CASE_INSENSITIVE);
-
-  private static final Pattern SRS0_PARTS = Pattern.compile("[-+=]([^=]+)=([^=]{2})=([^=]+)=(.+)");
-
-  private static final Pattern SRS1_PARTS =
-      Pattern.compile("SRS1[-+=]([^=]+)=([^=]+)=([-+=].+)", Pattern.CASE_INSENSITIVE);
-
   private SrsAddress() {}
+
+  /**
+   * Parts of a local part that begins with SRS1.
+   *
+   * @param first domain of the first forwarder
+   * @param rest local part of the first forwarder, without SRS0
+   */
+  private record Srs1(String hash, String first, String rest) {
+    static Optional<Srs1> parse(String localPart) {
+      return fields(localPart, "SRS1", 3)
+          .filter(fields -> beginsWithSeparator(fields.get(2), 0))
+          .map(fields -> new Srs1(fields.get(0), fields.get(1), fields.get(2)));
+    }
+  }
+
+  private static boolean hasTag(String localPart, String tag) {
+    return AsciiCase.startsWith(localPart, tag) && beginsWithSeparator(localPart, TAG_CHARS);
+  }
+
+  /** Returns whether a separator and more text are at a position. */
+  private static boolean beginsWithSeparator(String text, int position) {
+    return text.length() > position + 1 && "-+=".indexOf(text.charAt(position)) >= 0;
+  }
+
+  /** Returns the fields after a tag; empty if one is missing. The last one can contain "=". */
+  private static Optional<List<String>> fields(String localPart, String tag, int count) {
+    if (!hasTag(localPart, tag)) {
+      return Optional.empty();
+    }
+    List<String> fields = new ArrayList<>();
+    int start = TAG_CHARS + 1;
+    while (fields.size() < count) {
+      int end = fields.size() + 1 < count ? localPart.indexOf('=', start) : localPart.length();
+      if (end <= start) {
+        return Optional.empty();
+      }
+      fields.add(localPart.substring(start, end));
+      start = end + 1;
+    }
+    return Optional.of(fields);
+  }
 
   /** Returns whether a local part has the form of the scheme. Its hash may be wrong. */
   static boolean isSrs(String localPart) {
-    return SRS0.matcher(localPart).matches() || SRS1_PARTS.matcher(localPart).matches();
+    return hasTag(localPart, "SRS0") || Srs1.parse(localPart).isPresent();
+  }
+
+  /**
+   * Returns whether a local part of the scheme has a shorter hash than those of {@link #forward}.
+   */
+  static boolean hasShortHash(String localPart) {
+    return localPart.indexOf('=', TAG_CHARS + 1) < TAG_CHARS + 1 + HASH_CHARS;
   }
 
   /**
@@ -59,13 +107,12 @@ final class SrsAddress {
     int at = sender.lastIndexOf('@');
     String local = sender.substring(0, at);
     String domain = sender.substring(at + 1);
-    Matcher srs0 = SRS0.matcher(local);
-    Matcher srs1 = SRS1_PARTS.matcher(local);
+    Optional<Srs1> srs1 = Srs1.parse(local);
     String result;
-    if (srs1.matches()) {
-      result = srs1(srs1.group(2), srs1.group(3), key);
-    } else if (srs0.matches()) {
-      result = srs1(domain, srs0.group(1), key);
+    if (srs1.isPresent()) {
+      result = srs1(srs1.get().first(), srs1.get().rest(), key);
+    } else if (hasTag(local, "SRS0")) {
+      result = srs1(domain, local.substring(TAG_CHARS), key);
     } else {
       String day = day(days(now));
       result = "SRS0=" + hash(key, day, domain, local) + '=' + day + '=' + domain + '=' + local;
@@ -101,24 +148,32 @@ final class SrsAddress {
    *
    * @param localPart local part of the recipient, in any case
    * @param keys keys that are valid
+   * @param shortHashes whether hashes of other implementations, which are shorter, are valid
    */
-  static Reversed reverse(String localPart, List<byte[]> keys, Instant now) {
-    Matcher srs1 = SRS1_PARTS.matcher(localPart);
-    if (srs1.matches()) {
-      return isSigned(keys, srs1.group(1), srs1.group(2), srs1.group(3))
-          ? new Reversed.Original("SRS0" + srs1.group(3) + '@' + srs1.group(2))
+  static Reversed reverse(String localPart, List<byte[]> keys, boolean shortHashes, Instant now) {
+    if (!shortHashes && hasShortHash(localPart)) {
+      return new Reversed.Forged();
+    }
+    Optional<Srs1> srs1 = Srs1.parse(localPart);
+    if (srs1.isPresent()) {
+      return isSigned(keys, srs1.get().hash(), srs1.get().first(), srs1.get().rest())
+          ? new Reversed.Original("SRS0" + srs1.get().rest() + '@' + srs1.get().first())
           : new Reversed.Forged();
     }
-    Matcher srs0 = SRS0.matcher(localPart);
-    Matcher parts = SRS0_PARTS.matcher(srs0.matches() ? srs0.group(1) : "");
-    if (!parts.matches()
-        || !isSigned(keys, parts.group(1), parts.group(2), parts.group(3), parts.group(4))) {
+    return fields(localPart, "SRS0", 4)
+        .map(parts -> reverse(keys, parts.get(0), parts.get(1), parts.get(2), parts.get(3), now))
+        .orElseGet(Reversed.Forged::new);
+  }
+
+  private static Reversed reverse(
+      List<byte[]> keys, String hash, String day, String domain, String local, Instant now) {
+    if (day.length() != DAY_CHARS || !isSigned(keys, hash, day, domain, local)) {
       return new Reversed.Forged();
     }
     // One day more, because the clocks of two nodes can be on both sides of midnight.
-    int age = Math.floorMod(days(now) + 1 - days(parts.group(2)), DAYS);
+    int age = Math.floorMod(days(now) + 1 - days(day), DAYS);
     return age <= VALID_DAYS + 1
-        ? new Reversed.Original(parts.group(4) + '@' + parts.group(3))
+        ? new Reversed.Original(local + '@' + domain)
         : new Reversed.Expired();
   }
 
@@ -131,7 +186,7 @@ final class SrsAddress {
   }
 
   private static int days(String day) {
-    String upper = day.toUpperCase(Locale.ROOT);
+    String upper = AsciiCase.upper(day);
     // Signed texts have only these characters.
     return (BASE32.indexOf(upper.charAt(0)) << 5) + BASE32.indexOf(upper.charAt(1));
   }
@@ -140,12 +195,15 @@ final class SrsAddress {
    * Returns whether the hash belongs to one of the keys. Some hosts change upper and lower case.
    */
   private static boolean isSigned(List<byte[]> keys, String hash, String... texts) {
+    if (hash.length() < SHORT_HASH_CHARS || hash.length() > HASH_CHARS) {
+      return false;
+    }
     boolean signed = false;
     for (byte[] key : keys) {
       signed |=
           MessageDigest.isEqual(
-              hash.toLowerCase(Locale.ROOT).getBytes(UTF_8),
-              hash(key, texts).toLowerCase(Locale.ROOT).getBytes(UTF_8));
+              AsciiCase.lower(hash).getBytes(UTF_8),
+              AsciiCase.lower(hash(key, texts)).substring(0, hash.length()).getBytes(UTF_8));
     }
     return signed;
   }
@@ -155,7 +213,7 @@ final class SrsAddress {
       Mac mac = Mac.getInstance("HmacSHA1");
       mac.init(new SecretKeySpec(key, "HmacSHA1"));
       for (String text : texts) {
-        mac.update(text.toLowerCase(Locale.ROOT).getBytes(UTF_8));
+        mac.update(AsciiCase.lower(text).getBytes(UTF_8));
       }
       return Base64.getEncoder().encodeToString(mac.doFinal()).substring(0, HASH_CHARS);
     } catch (GeneralSecurityException e) {

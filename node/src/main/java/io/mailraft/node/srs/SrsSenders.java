@@ -7,6 +7,7 @@ import io.mailraft.node.secrets.SecretStore;
 import io.mailraft.node.srs.SrsAddress.Reversed;
 import io.mailraft.router.EmailAddresses;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -34,6 +35,8 @@ public final class SrsSenders implements AutoCloseable {
 
   /** Keys that are valid; the first one signs. Empty while one of them cannot be read. */
   private volatile List<byte[]> keys = List.of();
+
+  private final ForgeryLimiter forgeries = new ForgeryLimiter(System::nanoTime);
 
   private String lastProblem = "";
 
@@ -183,19 +186,44 @@ public final class SrsSenders implements AutoCloseable {
      * The address is not valid now.
      *
      * @param code SMTP reply code
+     * @param forged whether its hash is wrong
      */
-    record Refused(int code, String enhancedCode, String text) implements Recipient {}
+    record Refused(int code, String enhancedCode, String text, boolean forged)
+        implements Recipient {}
   }
 
   private static final Recipient OTHER = new Recipient.Other();
   private static final Recipient NO_KEY =
-      new Recipient.Refused(451, "4.3.0", "The address cannot be checked now, try again later");
+      new Recipient.Refused(
+          451, "4.3.0", "The address cannot be checked now, try again later", false);
   private static final Recipient FORGED =
-      new Recipient.Refused(550, "5.1.1", "No such forwarded sender");
+      new Recipient.Refused(550, "5.1.1", "No such forwarded sender", true);
   private static final Recipient EXPIRED =
-      new Recipient.Refused(550, "5.1.1", "The address of the forwarded sender has expired");
+      new Recipient.Refused(550, "5.1.1", "The address of the forwarded sender has expired", false);
+  private static final Recipient LIMITED =
+      new Recipient.Refused(451, "4.7.0", "Too many forged addresses, try again later", false);
 
-  /** Returns who gets mail to an address. */
+  /** Returns the limit of guesses, which also counts forged return paths. */
+  public ForgeryLimiter forgeries() {
+    return forgeries;
+  }
+
+  /** Returns who gets mail to an address that a client has named. Counts a forged address. */
+  public Recipient check(String address, InetAddress client) {
+    Recipient recipient = reverse(address);
+    if (!recipient.equals(OTHER)
+        && settings().filter(SrsSettings::acceptShortHashes).isPresent()
+        && SrsAddress.hasShortHash(address)
+        && !forgeries.admitsShortHash(client)) {
+      return LIMITED;
+    }
+    if (recipient.equals(FORGED)) {
+      forgeries.count(client);
+    }
+    return recipient;
+  }
+
+  /** Returns who gets mail to an address that has passed {@link #check}. */
   public Recipient reverse(String address) {
     Optional<SrsSettings> srs =
         settings()
@@ -209,7 +237,8 @@ public final class SrsSenders implements AutoCloseable {
     if (valid.isEmpty()) {
       return NO_KEY;
     }
-    return switch (SrsAddress.reverse(local, valid, clock.instant())) {
+    return switch (SrsAddress.reverse(
+        local, valid, srs.get().acceptShortHashes(), clock.instant())) {
       case Reversed.Original original -> new Recipient.Original(original.address());
       case Reversed.Forged _ -> FORGED;
       case Reversed.Expired _ -> EXPIRED;

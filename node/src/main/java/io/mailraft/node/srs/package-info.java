@@ -23,8 +23,9 @@
  *
  * <h2>Security</h2>
  *
- * The hash has 4 characters, as in other implementations. Who guesses one can send mail to one
- * address for three weeks.
+ * Who guesses a hash can send mail to one address for three weeks. So hashes have 10 characters,
+ * and {@link io.mailraft.node.srs.ForgeryLimiter} limits guesses. The 4 characters of other
+ * implementations are valid only with {@code acceptShortHashes}.
  *
  * <h2>Known limits</h2>
  *

@@ -38,7 +38,7 @@ final class SrsAddressTest {
                 "-e",
                 """
                 my ($method, $secret) = splice(@ARGV, 0, 2);
-                my $srs = Mail::SRS->new(Secret => $secret, MaxAge => 21, AlwaysRewrite => 1);
+                my $srs = Mail::SRS->new(Secret => $secret, MaxAge => 21, HashLength => 10, AlwaysRewrite => 1);
                 print $method eq 'forward' ? $srs->forward($_, 'srs.example.com') : $srs->reverse($_), "\\n" for @ARGV;
                 """,
                 method,
@@ -53,7 +53,8 @@ final class SrsAddressTest {
   }
 
   private static Reversed reverse(String address, Instant now, byte[]... keys) {
-    return SrsAddress.reverse(address.substring(0, address.lastIndexOf('@')), List.of(keys), now);
+    return SrsAddress.reverse(
+        address.substring(0, address.lastIndexOf('@')), List.of(keys), false, now);
   }
 
   @Test
@@ -77,8 +78,29 @@ final class SrsAddressTest {
     "SRS1=hhhh=fwd.example==HHH=TT=a.example=b@fwd2.example,"
         + " SRS1=onee=fwd.example==HHH=TT=a.example=b"
   })
-  void addresses_equal_those_of_postsrsd(String sender, String expected) {
-    assertThat(SrsAddress.forward(sender, KEY, DAY)).contains(expected);
+  void addresses_equal_those_of_postsrsd_except_for_the_longer_hash(String sender, String theirs) {
+    String ours = SrsAddress.forward(sender, KEY, DAY).orElseThrow();
+    assertThat(ours.substring(0, 9) + ours.substring(15)).isEqualTo(theirs);
+    assertThat(SrsAddress.reverse(theirs, List.of(KEY), false, DAY))
+        .isEqualTo(new Reversed.Forged());
+    assertThat(SrsAddress.reverse(theirs, List.of(KEY), true, DAY))
+        .isInstanceOf(Reversed.Original.class)
+        .isEqualTo(SrsAddress.reverse(ours, List.of(KEY), false, DAY));
+  }
+
+  @Test
+  void a_hash_has_at_least_four_characters_and_only_ascii_letters_change_their_case() {
+    for (String local :
+        List.of(
+            "SRS0=GSr=KK=otherdomain.example=alice",
+            "SRS0==KK=otherdomain.example=alice",
+            "SRS0=GSrB=\u212AK=otherdomain.example=alice",
+            "SRS0=GSrB=KKo=therdomain.example=alice",
+            "SRS0=GSrB=KK=otherdomain.examplealice=")) {
+      assertThat(SrsAddress.reverse(local, List.of(KEY), true, DAY))
+          .as(local)
+          .isEqualTo(new Reversed.Forged());
+    }
   }
 
   @Test
@@ -99,7 +121,7 @@ final class SrsAddressTest {
         SrsAddress.forward("alice@otherdomain.example", OLD_KEY, DAY).orElseThrow() + "@x";
     assertThat(reverse(address, DAY, KEY, OLD_KEY)).isInstanceOf(Reversed.Original.class);
     assertThat(reverse(address, DAY, KEY)).isEqualTo(new Reversed.Forged());
-    assertThat(reverse("SRS0=GSrB=KK=otherdomain.example=bob@x", DAY, KEY))
+    assertThat(reverse(address.replace("alice", "bob"), DAY, OLD_KEY))
         .isEqualTo(new Reversed.Forged());
     assertThat(reverse("SRS0=GS=KK=otherdomain.example=alice@x", DAY, KEY))
         .isEqualTo(new Reversed.Forged());

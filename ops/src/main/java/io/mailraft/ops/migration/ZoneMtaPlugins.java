@@ -131,9 +131,11 @@ final class ZoneMtaPlugins {
     String domain = keys.text(path, "rewriteDomain").orElse("srs.example.com");
     srs.put("domain", domain);
     srs.put("secret", "srs");
+    srs.put("acceptShortHashes", true);
     List<String> own = keys.texts(path, "excludeDomains");
     srs.put("ownDomains", own.isEmpty() ? List.of(domain) : own);
     result.cluster().set(srs, "rewriting", "srs");
     result.task("Store the secret of core/srs: mailraft secret set srs");
+    result.task("Remove rewriting.srs.acceptShortHashes three weeks after the migration");
   }
 }
