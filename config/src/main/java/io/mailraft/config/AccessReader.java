@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Reader of the section {@code access}, and the keys {@code auth}, {@code tls} and {@code allow} of
@@ -16,8 +17,8 @@ final class AccessReader {
     AccessConfig access =
         new AccessConfig(
             section.value("usersFile", ClusterReader::path),
-            hook(section, "auth"),
-            hook(section, "config"),
+            hook(section, "auth", SecretHeaders.OF_LOGINS),
+            hook(section, "config", Set.of()),
             section.duration(
                 "remember", Duration.ofSeconds(30), Duration.ofSeconds(1), Duration.ofHours(1)),
             section.integer("failuresPerAddress", 20, 1, 1_000_000),
@@ -32,7 +33,7 @@ final class AccessReader {
     return access;
   }
 
-  private static Optional<HookConfig> hook(YamlSection access, String key) {
+  private static Optional<HookConfig> hook(YamlSection access, String key, Set<String> ownHeaders) {
     YamlSection section = access.section(key);
     if (!access.has(key)) {
       return Optional.empty();
@@ -45,8 +46,9 @@ final class AccessReader {
     Duration timeout =
         section.duration(
             "timeout", Duration.ofSeconds(5), Duration.ofMillis(100), Duration.ofMinutes(1));
+    SecretHeaders headers = SecretHeaders.read(section, ownHeaders);
     section.end();
-    return url.map(present -> new HookConfig(present, timeout));
+    return url.map(present -> new HookConfig(present, timeout, headers));
   }
 
   /**

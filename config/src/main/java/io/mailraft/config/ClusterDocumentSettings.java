@@ -86,6 +86,7 @@ public record ClusterDocumentSettings(
         .endpoints()
         .forEach(
             (name, endpoint) -> {
+              endpoint.secretHeaders().addNames("webhooks.endpoints." + name, names);
               for (int i = 0; i < endpoint.secrets().size(); i++) {
                 names.put(
                     "webhooks.endpoints." + name + ".secret[" + i + "]", endpoint.secrets().get(i));
@@ -93,11 +94,10 @@ public record ClusterDocumentSettings(
             });
     for (ContentCheck check : hooks.checks()) {
       if (check.scanner() instanceof ContentCheck.Rspamd rspamd) {
-        rspamd
-            .secret()
-            .ifPresent(secret -> names.put("hooks.checks." + check.name() + ".secret", secret));
+        rspamd.secretHeaders().addNames("hooks.checks." + check.name(), names);
       }
     }
+    hooks.http().forEach(hook -> hook.secretHeaders().addNames("hooks.http." + hook.name(), names));
     rewriting
         .srs()
         .ifPresent(

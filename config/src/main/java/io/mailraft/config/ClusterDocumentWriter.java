@@ -73,6 +73,7 @@ final class ClusterDocumentWriter {
         line(indent, "format", EnumNames.of(http.format()));
         list(indent, "events", http.events().stream().map(EnumNames::of).toList());
         limits(indent, http.limits());
+        entries(indent, SecretHeaders.KEY, http.secretHeaders().secrets());
       }
     }
     if (!hooks.checks().isEmpty()) {
@@ -89,7 +90,7 @@ final class ClusterDocumentWriter {
           line(indent, "milter", quoted(milter.address().toString()));
       case ContentCheck.Rspamd rspamd -> {
         line(indent, "rspamd", quoted(rspamd.url().toString()));
-        rspamd.secret().ifPresent(secret -> line(indent, "secret", quoted(secret)));
+        entries(indent, SecretHeaders.KEY, rspamd.secretHeaders().secrets());
         entries(indent, "headers", rspamd.headers());
       }
     }
@@ -191,6 +192,7 @@ final class ClusterDocumentWriter {
       line("      ", "timeout", Durations.format(webhook.timeout()));
     }
     list("      ", "allowedNetworks", webhook.allowedNetworks());
+    entries("      ", SecretHeaders.KEY, webhook.secretHeaders().secrets());
   }
 
   private void replies(List<ReplyRule> rules) {

@@ -5,7 +5,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Check of messages by a program, before they are queued. A message must match every list that is
@@ -40,10 +39,9 @@ public record ContentCheck(
    * Worker of rspamd.
    *
    * @param url base URL
-   * @param secret name of the stored password; empty if none is needed
    * @param headers additional header fields of the requests
    */
-  public record Rspamd(URI url, Optional<String> secret, Map<String, String> headers)
+  public record Rspamd(URI url, SecretHeaders secretHeaders, Map<String, String> headers)
       implements Scanner {
     public Rspamd {
       headers = Collections.unmodifiableMap(new LinkedHashMap<>(headers));

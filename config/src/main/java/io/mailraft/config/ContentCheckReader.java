@@ -39,7 +39,6 @@ final class ContentCheckReader {
           "host",
           "upgrade",
           "transfer-encoding",
-          "password",
           "from",
           "rcpt",
           "ip",
@@ -88,9 +87,9 @@ final class ContentCheckReader {
             .value("rspamd", text -> HttpUrls.parse(text, "http://127.0.0.1:11333"))
             .orElse(NO_URL);
     MilterAddress address = section.value("milter", MilterAddress::parse).orElse(NO_ADDRESS);
-    Optional<String> secret = section.value("secret", SecretNames::check);
+    SecretHeaders secretHeaders = SecretHeaders.read(section, OWN_HEADERS);
     Map<String, String> headers = headers(section.section("headers"));
-    for (String key : List.of("secret", "headers")) {
+    for (String key : List.of(SecretHeaders.KEY, "headers")) {
       if (section.has(key) && !rspamd) {
         section.refuse(key, "can only be used with rspamd");
       }
@@ -104,7 +103,7 @@ final class ContentCheckReader {
         new ContentCheck(
             name,
             rspamd
-                ? new ContentCheck.Rspamd(url, secret, headers)
+                ? new ContentCheck.Rspamd(url, secretHeaders, headers)
                 : new ContentCheck.Milter(address),
             actions(section.section("actions"), rspamd, zones),
             section.selection("listeners", FILTER_MAX, ContentCheckReader::listener),
@@ -135,6 +134,8 @@ final class ContentCheckReader {
         section.refuse(name, "is no name of a header field");
       } else if (OWN_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
         section.refuse(name, "is set by Mailraft; remove it");
+      } else if (AsciiCase.equal(name, "password")) {
+        section.refuse(name, "must be a stored secret; move the field to " + SecretHeaders.KEY);
       }
       section
           .value(name, ContentCheckReader::headerValue)

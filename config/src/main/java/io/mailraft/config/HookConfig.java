@@ -9,4 +9,4 @@ import java.time.Duration;
  * @param url http or https
  * @param timeout timeout of the whole call
  */
-public record HookConfig(URI url, Duration timeout) {}
+public record HookConfig(URI url, Duration timeout, SecretHeaders secretHeaders) {}

@@ -98,7 +98,12 @@ final class HookReader {
             .orElse(NO_URL),
         format,
         events,
-        limits(section));
+        limits(section),
+        SecretHeaders.read(
+            section,
+            format == Format.ZONEMTA && events.contains(Event.AUTH)
+                ? SecretHeaders.OF_LOGINS
+                : Set.of()));
   }
 
   private static HookLimits limits(YamlSection section) {

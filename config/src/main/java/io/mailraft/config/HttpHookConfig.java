@@ -9,9 +9,19 @@ import java.util.List;
  * @param events what the application decides about
  */
 public record HttpHookConfig(
-    String name, URI url, Format format, List<Event> events, HookLimits limits) {
+    String name,
+    URI url,
+    Format format,
+    List<Event> events,
+    HookLimits limits,
+    SecretHeaders secretHeaders) {
   public HttpHookConfig {
     events = List.copyOf(events);
+  }
+
+  /** Returns the settings for the HTTP client. */
+  public HookConfig endpoint() {
+    return new HookConfig(url, limits.timeout(), secretHeaders);
   }
 
   /** Form of requests and answers. */

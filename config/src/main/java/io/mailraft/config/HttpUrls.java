@@ -19,7 +19,11 @@ final class HttpUrls {
   static URI parse(String text, String example) {
     IllegalArgumentException invalid =
         new IllegalArgumentException(
-            ConfigProblems.quoted(text) + " is not an HTTP URL, like " + example);
+            text.contains(HiddenCredentials.MARK)
+                ? "a part of the URL is hidden; get the document again with the role admin"
+                : ConfigProblems.quoted(HiddenCredentials.url(text))
+                    + " is not an HTTP URL, like "
+                    + example);
     try {
       URI url = new URI(text);
       String scheme = url.getScheme() == null ? "" : url.getScheme().toLowerCase(Locale.ROOT);
@@ -32,9 +36,8 @@ final class HttpUrls {
         throw invalid;
       }
       return url;
-    } catch (URISyntaxException e) {
-      invalid.initCause(e);
-      throw invalid;
+    } catch (URISyntaxException _) {
+      throw invalid; // Without the cause, whose message has the complete URL.
     }
   }
 }

@@ -24,7 +24,8 @@ public record WebhookConfig(
     int batch,
     long requestBytesMax,
     Duration timeout,
-    List<Cidr> allowedNetworks) {
+    List<Cidr> allowedNetworks,
+    SecretHeaders secretHeaders) {
 
   /** Format of the requests. */
   public enum Format {

@@ -30,6 +30,8 @@ final class WebhookReader {
   private static final String SECRET_PREFIX = "whsec_";
 
   private static final Pattern NAME = Pattern.compile("[a-z0-9_-]{1,63}");
+  private static final Set<String> OWN_HEADERS =
+      Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
   private static final URI NO_URL = URI.create("http://invalid/");
 
   private WebhookReader() {}
@@ -73,7 +75,8 @@ final class WebhookReader {
             section.integer("batch", BATCH, 1, 1_000),
             section.size("maxRequestBytes", REQUEST_BYTES, 1 << 10, 8 << 20),
             section.duration("timeout", TIMEOUT, Duration.ofSeconds(1), Duration.ofSeconds(30)),
-            section.list("allowedNetworks", List.of(), NETWORKS_MAX, Cidr::parse));
+            section.list("allowedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
+            SecretHeaders.read(section, OWN_HEADERS));
     if (section.isMappingOrAbsent()) {
       checkKeys(section, format);
     }

@@ -31,7 +31,7 @@ final class AccessRefusalTest {
             "f:1: access.auth.url: 'ftp://a.example/'" + NO_CALL),
         Arguments.of(
             "access: {config: {url: \"http://u:p@a.example/\"}}",
-            "f:1: access.config.url: 'http://u:p@a.example/'" + NO_CALL),
+            "f:1: access.config.url: 'http://<hidden>@a.example/'" + NO_CALL),
         Arguments.of(
             "access: {config: {url: \"not one\"}}", "f:1: access.config.url: 'not one'" + NO_CALL),
         Arguments.of(

@@ -184,10 +184,14 @@ final class ConfigMappingTest {
                 Optional.of(Path.of("/srv/users")),
                 Optional.of(
                     new HookConfig(
-                        URI.create("https://app.example/auth?x=1"), Duration.ofSeconds(2))),
+                        URI.create("https://app.example/auth?x=1"),
+                        Duration.ofSeconds(2),
+                        SecretHeaders.NONE)),
                 Optional.of(
                     new HookConfig(
-                        URI.create("http://app.example:81/config"), Duration.ofSeconds(3))),
+                        URI.create("http://app.example:81/config"),
+                        Duration.ofSeconds(3),
+                        SecretHeaders.NONE)),
                 Duration.ofSeconds(4),
                 5,
                 6,

@@ -120,8 +120,13 @@ final class RandomSettings {
                 URI.create("https://example.com/policy"),
                 HttpHookConfig.Format.JSON,
                 List.of(HttpHookConfig.Event.SENDER, HttpHookConfig.Event.OUTCOME),
-                limits)),
+                limits,
+                secretHeaders(random))),
         random.nextBoolean() ? List.of() : List.of(check(random)));
+  }
+
+  private static SecretHeaders secretHeaders(Random random) {
+    return random.nextBoolean() ? SecretHeaders.NONE : new SecretHeaders(Map.of("X-Key", "key.1"));
   }
 
   private static ContentCheck check(Random random) {
@@ -131,7 +136,7 @@ final class RandomSettings {
         rspamd
             ? new ContentCheck.Rspamd(
                 URI.create("http://127.0.0.1:11333"),
-                random.nextBoolean() ? Optional.empty() : Optional.of("rspamd"),
+                secretHeaders(random),
                 random.nextBoolean() ? Map.of() : Map.of("Settings", "{\"a\": \"b\"}"))
             : new ContentCheck.Milter(
                 MilterAddress.parse(random.nextBoolean() ? "unix:/run/m.sock" : "[::1]:8891")),
@@ -225,7 +230,8 @@ final class RandomSettings {
                 standard ? 1 + random.nextInt(1000) : WebhookReader.BATCH,
                 WebhookReader.REQUEST_BYTES,
                 Duration.ofMillis(1000 + random.nextInt(29_000)),
-                random.nextBoolean() ? List.of(Cidr.parse("fc00::/7")) : List.of()));
+                random.nextBoolean() ? List.of(Cidr.parse("fc00::/7")) : List.of(),
+                secretHeaders(random)));
       }
     }
     return new Webhooks(random.nextBoolean() ? Webhooks.BYTES_MAX : 5L << 20, endpoints);

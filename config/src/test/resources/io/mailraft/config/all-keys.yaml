@@ -84,6 +84,7 @@ webhooks:
       maxRequestBytes: 64KiB
       timeout: 20s
       allowedNetworks: [10.0.0.0/8]
+      secretHeaders: { Authorization: shop-token }
 replies:
   - { match: too many, host: "*.example.net", category: rate_limited, action: slow_down }
 notifications: { default: [failure], delayAfter: 4h }
@@ -95,7 +96,7 @@ hooks:
     virus: { milter: "unix:/run/clamav/milter.sock" }
     spam:
       rspamd: http://127.0.0.1:11333
-      secret: rspamd
+      secretHeaders: { Password: rspamd }
       headers: { Settings-ID: outbound }
       actions: { reject: hold, add header: zone bulk }
       listeners: [feeder]
@@ -111,7 +112,7 @@ hooks:
   scripts:
     policy: { code: "function sender() {}", onError: continue }
   http:
-    shop: { url: https://shop.example.com/mail-policy, format: json, events: [sender], timeout: 5s, maxCalls: 16, onError: defer }
+    shop: { url: https://shop.example.com/mail-policy, format: json, events: [sender], secretHeaders: { Authorization: shop-token }, timeout: 5s, maxCalls: 16, onError: defer }
 rewriting:
   addresses:
     - { match: "*@*.internal", replace: "*@example.com", in: [envelope_sender, envelope_recipient, header_sender, header_recipient], zones: [bulk], senderDomains: ["*.internal"], recipientDomains: [example.net] }

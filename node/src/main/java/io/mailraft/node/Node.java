@@ -110,7 +110,6 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -224,6 +223,7 @@ final class Node implements AutoCloseable {
             order -> providedKeys().store(order),
             () -> queue().entries(),
             new HookLogins(() -> hooks().acquire()),
+            this::secret,
             clock);
     DataDirectory.prepare(config.node().dataDir());
     this.dataLock = DataDirectoryLock.take(config.node().dataDir());
@@ -493,19 +493,8 @@ final class Node implements AutoCloseable {
     return providedKeys;
   }
 
-  /** Returns a stored secret for a plugin. */
-  private String secret(String name) {
-    try {
-      return secrets
-          .get(name)
-          .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
-          .orElseThrow(
-              () ->
-                  new IllegalArgumentException(
-                      "no secret " + name + "; store it with: mailraft secret set " + name));
-    } catch (IOException e) {
-      throw new IllegalArgumentException("cannot read the secret " + name, e);
-    }
+  private Optional<byte[]> secret(String name) throws IOException {
+    return secrets.get(name);
   }
 
   private List<String> liveNodes() {

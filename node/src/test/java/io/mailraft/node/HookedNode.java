@@ -2,7 +2,10 @@ package io.mailraft.node;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.AdminTokenFiles;
+import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.config.ConfigLoader;
@@ -115,6 +118,16 @@ final class HookedNode implements AutoCloseable {
                         .setName(name)
                         .setValue(ByteString.copyFromUtf8(value))
                         .build()));
+  }
+
+  /** Adds an account. */
+  void account(String name, String password, Role role) throws Exception {
+    SetAccountRequest request =
+        SetAccountRequest.newBuilder()
+            .setAccount(AccountInfo.newBuilder().setName(name).addRoles(role))
+            .setPassword(password)
+            .build();
+    var _ = admin.accounts(TIMEOUT, stub -> stub.setAccount(request));
   }
 
   /** Connects to a listener: 0 or 1. */

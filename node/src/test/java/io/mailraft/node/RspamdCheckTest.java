@@ -34,7 +34,7 @@ class RspamdCheckTest {
             hooks: { checks: {
               spam: {
                 rspamd: "%1$s",
-                secret: rspamd,
+                secretHeaders: { Password: rspamd },
                 headers: { MTA-Tag: first },
                 actions: { greylist: "header X-Odd: 1" }
               }

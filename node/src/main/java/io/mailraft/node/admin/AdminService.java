@@ -344,7 +344,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getDocument(
       GetDocumentRequest request, StreamObserver<GetDocumentResponse> observer) {
-    respond(observer, () -> documents.get(request));
+    respond(observer, () -> documents.get(request, Caller.current()));
   }
 
   @Override

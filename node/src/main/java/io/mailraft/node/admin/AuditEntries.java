@@ -32,6 +32,7 @@ public final class AuditEntries implements AuditLog {
   /** Number of entries after which a node deletes old ones. */
   private static final int DELETION_INTERVAL = 200;
 
+  private static final String APPLY_DOCUMENT = AuditedChange.words("ApplyDocument");
   private static final int PAGE = 500;
   private static final int DETAIL_CHARS_MAX = 2000;
   private static final int TEXT_CHARS_MAX = 700;
@@ -103,7 +104,7 @@ public final class AuditEntries implements AuditLog {
         .addKeyValue("target", entry.getTarget())
         .addKeyValue("settings", entry.getSettings())
         .addKeyValue("reason", entry.getReason())
-        .addKeyValue("error", entry.getError())
+        .addKeyValue("error", errorForAll(entry))
         .log("audit");
     if (entry.getError().isEmpty()) {
       write(entry);
@@ -117,6 +118,13 @@ public final class AuditEntries implements AuditLog {
                 failuresWaiting.release();
               });
     }
+  }
+
+  /** Returns the error of an entry, unless it can quote a cluster document. */
+  private static String errorForAll(AuditEntry entry) {
+    return entry.getError().isEmpty() || !entry.getAction().equals(APPLY_DOCUMENT)
+        ? entry.getError()
+        : "the document was not applied; admins see the reason with mailraft audit";
   }
 
   private void write(AuditEntry entry) {
@@ -188,7 +196,14 @@ public final class AuditEntries implements AuditLog {
       page = entries.get().list(NAMESPACE, "", last, PAGE);
       for (KeyValueTable.Row row : page) {
         AuditEntry full = entry(row);
-        AuditEntry entry = details ? full : full.toBuilder().clearSettings().clearDetail().build();
+        AuditEntry entry =
+            details
+                ? full
+                : full.toBuilder()
+                    .clearSettings()
+                    .clearDetail()
+                    .setError(errorForAll(full))
+                    .build();
         last = row.key();
         if ((account.isEmpty() || entry.getAccount().equals(account)) && contains(entry, sought)) {
           if (found.size() == limit) {

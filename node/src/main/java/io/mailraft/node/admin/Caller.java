@@ -55,6 +55,11 @@ public record Caller(String name, Set<Role> roles, InetAddress address, boolean 
     return new Caller(account.name(), roles, address, false);
   }
 
+  /** Returns whether the caller may see credentials in the settings, such as paths of URLs. */
+  boolean seesCredentials() {
+    return mayCall(Role.ADMIN);
+  }
+
   /** Returns whether the caller can use methods for a role. Those for SEND are open to everyone. */
   boolean mayCall(Role needed) {
     return needed == Role.SEND || roles.contains(needed);

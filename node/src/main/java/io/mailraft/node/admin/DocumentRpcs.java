@@ -13,6 +13,7 @@ import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigException;
 import io.mailraft.config.Durations;
+import io.mailraft.config.HiddenCredentials;
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.queue.ClusterDocuments;
 import io.mailraft.queue.DocumentConfirmation;
@@ -409,7 +410,7 @@ final class DocumentRpcs {
   }
 
   /** Returns a version of the document, by default the current one. */
-  GetDocumentResponse get(GetDocumentRequest request) {
+  GetDocumentResponse get(GetDocumentRequest request, Caller caller) {
     long requested = request.getVersion();
     ClusterDocument document =
         requested == 0
@@ -427,12 +428,17 @@ final class DocumentRpcs {
           Status.NOT_FOUND,
           "this cluster has no document yet; create one with mailraft config apply");
     }
+    String yaml =
+        caller.seesCredentials()
+            ? document.yaml()
+            : ComputePool.SHARED.run(
+                "hiding credentials", () -> HiddenCredentials.document(document.yaml()));
     return GetDocumentResponse.newBuilder()
         .setVersion(document.version())
         .setYaml(
             request.getWithVersion()
-                ? ClusterDocumentYaml.withVersion(document.yaml(), document.version())
-                : document.yaml())
+                ? ClusterDocumentYaml.withVersion(yaml, document.version())
+                : yaml)
         .setAuthor(document.author())
         .setStampMillis(document.stampMillis())
         .setComment(document.comment())

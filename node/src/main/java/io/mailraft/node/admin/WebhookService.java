@@ -17,6 +17,7 @@ import io.mailraft.api.admin.TestWebhookRequest;
 import io.mailraft.api.admin.TestWebhookResponse;
 import io.mailraft.api.admin.WebhookInfo;
 import io.mailraft.api.admin.WebhooksGrpc;
+import io.mailraft.config.HiddenCredentials;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.node.webhook.WebhookControl;
 import io.mailraft.node.webhook.WebhookResponse;
@@ -70,17 +71,30 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
         });
   }
 
+  private static String url(WebhookConfig endpoint) {
+    String url = endpoint.url().toString();
+    return Caller.current().seesCredentials() ? url : HiddenCredentials.url(url);
+  }
+
+  private static String failure(String line) {
+    return Caller.current().seesCredentials() ? line : WebhookResponse.withoutAnswer(line);
+  }
+
+  private static String body(WebhookResponse response) {
+    return Caller.current().seesCredentials() ? response.text() : "";
+  }
+
   private static WebhookInfo info(WebhookControl.Status status) {
     boolean failing = status.state().getFailures() > 0;
     return WebhookInfo.newBuilder()
         .setName(status.endpoint().name())
-        .setUrl(status.endpoint().url().toString())
+        .setUrl(url(status.endpoint()))
         .setState(status.disabled() ? "disabled" : failing ? "failing" : "active")
         .setLagMillis(status.lag().toMillis())
         .setFailures(status.state().getFailures())
         .setFailingSinceMillis(status.state().getFailingSinceMillis())
         .setNextMillis(status.disabled() ? 0 : status.state().getNextMillis())
-        .setError(status.state().getError())
+        .setError(failure(status.state().getError()))
         .build();
   }
 
@@ -95,9 +109,9 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
           return TestWebhookResponse.newBuilder()
               .setAccepted(response.isSuccess())
               .setStatus(response.status())
-              .setText(response.isSuccess() ? response.text() : response.failure())
+              .setText(response.isSuccess() ? body(response) : failure(response.failure()))
               .setTookMillis(response.took().toMillis())
-              .setUrl(endpoint.url().toString())
+              .setUrl(url(endpoint))
               .build();
         });
   }

@@ -3,6 +3,7 @@ package io.mailraft.node.auth;
 import io.mailraft.config.AccessConfig;
 import io.mailraft.config.ListenerCertificate;
 import io.mailraft.node.hook.MessageHook;
+import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.queue.KeyValueStore;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -33,17 +34,19 @@ public final class AccessControl implements AutoCloseable {
       MessageHook.KeyStorage dkimKeys,
       Supplier<KeyValueStore> entries,
       PluginLogins plugins,
+      StoredSecrets secrets,
       InstantSource clock)
       throws IOException {
     this.cluster = new ClusterAccounts(entries);
     this.accounts = new AccountStore(entries, cluster, clock);
     try {
-      authenticator = new Authenticator(config, watcher, cluster, plugins, clock, System::nanoTime);
+      authenticator =
+          new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
     } catch (IOException | RuntimeException e) {
       watcher.close();
       throw e;
     }
-    hook = config.config().map(url -> new MessageHook(url, dkimKeys));
+    hook = config.config().map(url -> new MessageHook(url, secrets, dkimKeys));
   }
 
   /** Starts to use the accounts of the cluster. The queue must have been started. */

@@ -3,6 +3,7 @@ package io.mailraft.node.auth;
 import io.mailraft.config.HookConfig;
 import io.mailraft.node.auth.Credentials.Password;
 import io.mailraft.node.auth.Credentials.Token;
+import io.mailraft.node.secrets.StoredSecrets;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.util.concurrent.CompletableFuture;
@@ -30,9 +31,9 @@ public final class AuthHook implements AutoCloseable {
   /**
    * @param name key of the settings, for log lines
    */
-  public AuthHook(String name, HookConfig config) {
+  public AuthHook(String name, HookConfig config, StoredSecrets secrets) {
     this.name = name;
-    this.client = new HookClient(name, config);
+    this.client = new HookClient(name, config, secrets);
   }
 
   /** Checks credentials. The future never fails. */

@@ -7,6 +7,7 @@ import io.mailraft.config.Quotas;
 import io.mailraft.node.auth.Credentials.Password;
 import io.mailraft.node.auth.Credentials.Token;
 import io.mailraft.node.auth.LoginLimiter.Login;
+import io.mailraft.node.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -94,6 +95,7 @@ public final class Authenticator implements AutoCloseable {
       FileWatcher watcher,
       ClusterAccounts cluster,
       PluginLogins plugins,
+      StoredSecrets secrets,
       InstantSource clock,
       LongSupplier nanoTime)
       throws IOException {
@@ -132,7 +134,7 @@ public final class Authenticator implements AutoCloseable {
     } else {
       users = Optional.empty();
     }
-    hook = config.auth().map(url -> new AuthHook("access.auth", url));
+    hook = config.auth().map(url -> new AuthHook("access.auth", url, secrets));
   }
 
   /** Starts to store the times of logins. */

@@ -2,6 +2,8 @@ package io.mailraft.node.auth;
 
 import com.linecorp.armeria.client.circuitbreaker.CircuitBreaker;
 import io.mailraft.config.HookConfig;
+import io.mailraft.config.SecretHeaders;
+import io.mailraft.node.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -12,6 +14,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -33,6 +36,8 @@ public final class HookClient implements AutoCloseable {
   private final CircuitBreaker breaker;
   private final URI url;
   private final Duration timeout;
+  private final SecretHeaders secretHeaders;
+  private final StoredSecrets secrets;
 
   /**
    * An answer of the application.
@@ -60,7 +65,9 @@ public final class HookClient implements AutoCloseable {
   }
 
   /** Creates a client for one hook, whose name is for error messages. */
-  public HookClient(String name, HookConfig config) {
+  public HookClient(String name, HookConfig config, StoredSecrets secrets) {
+    this.secretHeaders = config.secretHeaders();
+    this.secrets = secrets;
     this.timeout = config.timeout();
     this.url = withPath(config.url());
     // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
@@ -87,8 +94,29 @@ public final class HookClient implements AutoCloseable {
     return url;
   }
 
-  /** Sends a request. The future fails if no complete answer arrives within the timeout. */
+  /**
+   * Sends a request with the secret header fields. The future fails if a secret is missing, or no
+   * complete answer arrives within the timeout.
+   */
   public CompletableFuture<Answer> call(HttpRequest request) {
+    // The caller can be an event loop, which must not read the database.
+    return secretHeaders.secrets().isEmpty()
+        ? send(request)
+        : CompletableFuture.supplyAsync(() -> withSecrets(request), Thread::startVirtualThread)
+            .thenCompose(this::send);
+  }
+
+  private HttpRequest withSecrets(HttpRequest request) {
+    HttpRequest.Builder copy = HttpRequest.newBuilder(request, (_, _) -> true);
+    try {
+      secrets.values(secretHeaders).forEach(copy::setHeader);
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+    return copy.build();
+  }
+
+  private CompletableFuture<Answer> send(HttpRequest request) {
     if (!breaker.tryRequest()) {
       return CompletableFuture.failedFuture(
           new IOException("call skipped for some seconds, because many calls have failed"));

@@ -13,6 +13,7 @@ import io.mailraft.node.auth.AuthHook;
 import io.mailraft.node.scan.ContentChecks;
 import io.mailraft.node.script.Script;
 import io.mailraft.node.script.ScriptException;
+import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.node.srs.SrsSenders;
 import io.mailraft.node.submission.Spool;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -26,7 +27,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +44,7 @@ public final class Hooks implements AutoCloseable {
   private final String node;
   private final Spool spool;
   private final PluginFiles files;
-  private final Function<String, String> secrets;
+  private final StoredSecrets secrets;
   private final ContentChecks checks;
   private final SrsSenders forwarded;
   private final MessageHook.KeyStorage dkimKeys;
@@ -72,7 +72,6 @@ public final class Hooks implements AutoCloseable {
    * @param node name of the node
    * @param spool storage for the content of messages that hooks read
    * @param files jars of the plugins
-   * @param secrets returns a stored secret, or throws {@link IllegalArgumentException}
    * @param checks factory for content checks
    * @param forwarded senders of forwarded mail
    * @param dkimKeys storage of the DKIM keys that answers of applications contain
@@ -81,7 +80,7 @@ public final class Hooks implements AutoCloseable {
       String node,
       Spool spool,
       PluginFiles files,
-      Function<String, String> secrets,
+      StoredSecrets secrets,
       ContentChecks checks,
       SrsSenders forwarded,
       MessageHook.KeyStorage dkimKeys,
@@ -237,20 +236,20 @@ public final class Hooks implements AutoCloseable {
 
   private List<BoundHook> connect(HttpHookConfig config) {
     if (config.format() == Format.JSON) {
-      HttpPolicy policy = new HttpPolicy(config);
+      HttpPolicy policy = new HttpPolicy(config, secrets);
       return config.events().stream()
           .map(event -> bind(config.name(), policy.hook(event), config.limits(), policy))
           .toList();
     }
-    HookConfig address = new HookConfig(config.url(), config.limits().timeout());
+    HookConfig address = config.endpoint();
     String key = "hooks.http." + config.name();
     List<BoundHook> hooks = new ArrayList<>();
     for (Event event : config.events()) {
       if (event == Event.AUTH) {
-        ZoneMtaLogin login = new ZoneMtaLogin(new AuthHook(key, address));
+        ZoneMtaLogin login = new ZoneMtaLogin(new AuthHook(key, address, secrets));
         hooks.add(bind(config.name(), login, config.limits(), login));
       } else {
-        ZoneMtaSender sender = new ZoneMtaSender(new MessageHook(key, address, dkimKeys));
+        ZoneMtaSender sender = new ZoneMtaSender(new MessageHook(key, address, secrets, dkimKeys));
         hooks.add(bind(config.name(), sender, config.limits(), sender));
       }
     }

@@ -1,10 +1,10 @@
 package io.mailraft.node.hook;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.mailraft.config.HookConfig;
 import io.mailraft.config.HttpHookConfig;
 import io.mailraft.config.HttpHookConfig.Event;
 import io.mailraft.node.auth.HookClient;
+import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.plugin.AttemptHook;
 import io.mailraft.plugin.AuthenticationHook;
 import io.mailraft.plugin.Client;
@@ -44,10 +44,8 @@ final class HttpPolicy implements AutoCloseable {
     void writeTo(JsonGenerator json) throws IOException;
   }
 
-  HttpPolicy(HttpHookConfig config) {
-    this.client =
-        new HookClient(
-            "hooks.http." + config.name(), new HookConfig(config.url(), config.limits().timeout()));
+  HttpPolicy(HttpHookConfig config, StoredSecrets secrets) {
+    this.client = new HookClient("hooks.http." + config.name(), config.endpoint(), secrets);
   }
 
   /** Returns the hook for an event. */

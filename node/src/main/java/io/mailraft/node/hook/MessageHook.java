@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.QueryParams;
 import io.mailraft.api.log.DkimOrder;
 import io.mailraft.config.HookConfig;
 import io.mailraft.node.auth.HookClient;
+import io.mailraft.node.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.util.concurrent.CompletionException;
@@ -35,16 +36,16 @@ public final class MessageHook implements AutoCloseable {
   }
 
   /** Creates the client of {@code access.config}. */
-  public MessageHook(HookConfig config, KeyStorage keys) {
-    this("access.config", config, keys);
+  public MessageHook(HookConfig config, StoredSecrets secrets, KeyStorage keys) {
+    this("access.config", config, secrets, keys);
   }
 
   /**
    * @param name key of the settings, for log lines
    */
-  MessageHook(String name, HookConfig config, KeyStorage keys) {
+  MessageHook(String name, HookConfig config, StoredSecrets secrets, KeyStorage keys) {
     this.name = name;
-    this.client = new HookClient(name, config);
+    this.client = new HookClient(name, config, secrets);
     this.keys = keys;
   }
 

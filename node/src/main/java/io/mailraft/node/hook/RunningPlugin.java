@@ -1,6 +1,7 @@
 package io.mailraft.node.hook;
 
 import io.mailraft.config.PluginConfig;
+import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.plugin.Plugin;
 import io.mailraft.plugin.PluginContext;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +37,7 @@ final class RunningPlugin implements AutoCloseable {
 
   /** Environment of the plugin. */
   private record Context(
-      String node, PluginConfig config, Function<String, String> secrets, System.Logger logger)
+      String node, PluginConfig config, StoredSecrets secrets, System.Logger logger)
       implements PluginContext {
     @Override
     public Map<String, Object> settings() {
@@ -46,7 +46,11 @@ final class RunningPlugin implements AutoCloseable {
 
     @Override
     public String secret(String name) {
-      return secrets.apply(name);
+      try {
+        return secrets.text(name);
+      } catch (IOException e) {
+        throw new IllegalArgumentException(e.getMessage(), e);
+      }
     }
   }
 
@@ -54,19 +58,18 @@ final class RunningPlugin implements AutoCloseable {
    * Loads and starts a plugin.
    *
    * @param node name of the node
-   * @param secrets returns a stored secret, or throws {@link IllegalArgumentException}
    * @throws IOException if the plugin cannot be loaded or started; the message says why
    */
   static RunningPlugin start(
-      String node, PluginConfig config, List<Path> jars, Function<String, String> secrets)
-      throws IOException {
+      String node, PluginConfig config, List<Path> jars, StoredSecrets secrets) throws IOException {
     PluginClassLoader classes = new PluginClassLoader(config.name(), urls(jars));
     AtomicReference<AutoCloseable> loaded = new AtomicReference<>(classes);
     FutureTask<RunningPlugin> task =
         new FutureTask<>(
             () -> {
               Plugin plugin = provider(classes);
-              plugin.start(
+              start(
+                  plugin,
                   new Context(node, config, secrets, System.getLogger("plugin." + config.name())));
               RunningPlugin running = new RunningPlugin(classes, plugin);
               loaded.set(running);
@@ -93,6 +96,17 @@ final class RunningPlugin implements AutoCloseable {
       task.cancel(true);
       Thread.currentThread().interrupt();
       throw new IOException("the node stops", e);
+    }
+  }
+
+  private static void start(Plugin plugin, Context context) throws IOException {
+    try {
+      plugin.start(context);
+    } catch (Exception e) {
+      // /readyz shows this message to everybody, and that of the plugin can repeat its settings.
+      throw new IOException(
+          "its start has thrown " + e.getClass().getName() + "; the log of the node has details",
+          e);
     }
   }
 

@@ -3,20 +3,21 @@ package io.mailraft.node.scan;
 import io.mailraft.config.ContentCheck;
 import io.mailraft.config.HookLimits;
 import io.mailraft.config.HookLimits.OnError;
+import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.plugin.ContentHook;
 import io.micrometer.core.instrument.MeterRegistry;
 
 /** Factory of the hooks for content checks. */
 public final class ContentChecks {
-  private final StoredPasswords passwords;
+  private final StoredSecrets secrets;
   private final String hostname;
   private final MeterRegistry metrics;
 
   /**
    * @param hostname name of this host for milters
    */
-  public ContentChecks(StoredPasswords passwords, String hostname, MeterRegistry metrics) {
-    this.passwords = passwords;
+  public ContentChecks(StoredSecrets secrets, String hostname, MeterRegistry metrics) {
+    this.secrets = secrets;
     this.hostname = hostname;
     this.metrics = metrics;
   }
@@ -33,7 +34,7 @@ public final class ContentChecks {
             : new RecipientCheckHook(check, scanner, hook, metrics);
       }
       case ContentCheck.Rspamd rspamd ->
-          new ContentCheckHook(check, new RspamdScanner(rspamd, passwords), metrics);
+          new ContentCheckHook(check, new RspamdScanner(rspamd, secrets), metrics);
     };
   }
 

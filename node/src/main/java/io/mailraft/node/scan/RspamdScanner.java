@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.config.ContentCheck.Rspamd;
+import io.mailraft.config.HiddenCredentials;
+import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.Message;
@@ -30,12 +32,12 @@ final class RspamdScanner implements Scanner {
 
   private final URI url;
   private final Rspamd config;
-  private final StoredPasswords passwords;
+  private final StoredSecrets secrets;
   private final HttpClient http;
 
-  RspamdScanner(Rspamd config, StoredPasswords passwords) {
+  RspamdScanner(Rspamd config, StoredSecrets secrets) {
     this.config = config;
-    this.passwords = passwords;
+    this.secrets = secrets;
     String base = config.url().toString();
     this.url = URI.create((base.endsWith("/") ? base : base + "/") + "checkv2");
     this.http =
@@ -77,7 +79,8 @@ final class RspamdScanner implements Scanner {
       return http.send(request, BodyHandlers.ofInputStream());
     } catch (ConnectException e) {
       // The exception of the client has no text.
-      throw new IOException("cannot connect to " + url, e);
+      throw new IOException(
+          "cannot connect to " + HiddenCredentials.url(config.url().toString()), e);
     }
   }
 
@@ -104,19 +107,8 @@ final class RspamdScanner implements Scanner {
     if (!client.account().isEmpty()) {
       request.header("User", ascii(client.account()));
     }
-    if (config.secret().isPresent()) {
-      String name = config.secret().get();
-      byte[] password =
-          passwords
-              .get(name)
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "the secret %s does not exist; use: mailraft secret set %s"
-                              .formatted(name, name)));
-      request.header("Password", new String(password, UTF_8).strip());
-    }
     config.headers().forEach(request::setHeader);
+    secrets.values(config.secretHeaders()).forEach(request::setHeader);
     return request
         .POST(
             HttpRequest.BodyPublishers.ofInputStream(

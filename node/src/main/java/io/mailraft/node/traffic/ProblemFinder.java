@@ -10,6 +10,7 @@ import io.mailraft.config.ReceiverAction;
 import io.mailraft.node.admin.NodeQuestions;
 import io.mailraft.node.check.DomainMonitor;
 import io.mailraft.node.webhook.WebhookControl;
+import io.mailraft.node.webhook.WebhookResponse;
 import io.mailraft.queue.GroupState;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.ReplyCategories;
@@ -420,7 +421,9 @@ final class ProblemFinder {
                     WARNING,
                     "webhook",
                     "Webhook " + name + (status.disabled() ? " is disabled" : " fails"),
-                    status.disabled() ? "its URL has answered 410" : state.getError(),
+                    status.disabled()
+                        ? "its URL has answered 410"
+                        : WebhookResponse.withoutAnswer(state.getError()),
                     "correct the application, then run \"mailraft webhook retry " + name + "\"")
                 .setSinceMillis(state.getFailingSinceMillis())
                 .build());

@@ -26,6 +26,7 @@ import io.mailraft.config.TextForm;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
+import io.mailraft.node.secrets.StoredSecrets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -64,7 +65,7 @@ public final class WebhookClient implements AutoCloseable {
   private static final TextForm SECONDS = TextForm.digits(9);
 
   private final EndpointAddresses addresses;
-  private final Secrets secrets;
+  private final StoredSecrets secrets;
   private final InstantSource clock;
   private final TrustManagerFactory authorities;
 
@@ -72,23 +73,15 @@ public final class WebhookClient implements AutoCloseable {
   @GuardedBy("this")
   private @Nullable ClientFactory factory;
 
-  /** Source of the secrets that sign requests. */
-  @FunctionalInterface
-  public interface Secrets {
-    /**
-     * Returns a secret; empty if there is none with this name.
-     *
-     * @throws IOException if this node cannot decrypt it
-     */
-    Optional<byte[]> get(String name) throws IOException;
-  }
-
   /**
    * @param authorities authorities that sign the certificates of endpoints
    * @param clock wall clock, for the timestamps of requests
    */
   public WebhookClient(
-      DnsResolver dns, Secrets secrets, TrustManagerFactory authorities, InstantSource clock) {
+      DnsResolver dns,
+      StoredSecrets secrets,
+      TrustManagerFactory authorities,
+      InstantSource clock) {
     this.addresses = new EndpointAddresses(dns);
     this.secrets = secrets;
     this.clock = clock;
@@ -156,24 +149,16 @@ public final class WebhookClient implements AutoCloseable {
           StandardWebhooks.SIGNATURE,
           StandardWebhooks.sign(keys(endpoint), request.id(), seconds, request.body()));
     }
+    secrets.values(endpoint.secretHeaders()).forEach(headers::set);
     return headers.build();
   }
 
   private List<byte[]> keys(WebhookConfig endpoint) throws IOException {
     List<byte[]> keys = new ArrayList<>();
     for (String name : endpoint.secrets()) {
-      byte[] secret =
-          secrets
-              .get(name)
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "secret "
-                              + name
-                              + " does not exist; store it with: mailraft secret set "
-                              + name));
+      String secret = secrets.text(name);
       try {
-        keys.add(StandardWebhooks.key(new String(secret, StandardCharsets.UTF_8)));
+        keys.add(StandardWebhooks.key(secret));
       } catch (IllegalArgumentException e) {
         throw new IOException("secret " + name + " is invalid: " + e.getMessage(), e);
       }

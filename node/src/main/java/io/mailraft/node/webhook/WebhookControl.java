@@ -82,7 +82,7 @@ public final class WebhookControl {
                     name,
                     Instant.ofEpochMilli(state.getFailingSinceMillis()),
                     Instant.ofEpochMilli(state.getNextMillis()),
-                    state.getError()));
+                    WebhookResponse.withoutAnswer(state.getError())));
       }
     }
     return problems;

@@ -13,6 +13,7 @@ import java.util.Optional;
  */
 public record WebhookResponse(
     int status, String text, String location, Optional<Duration> retryAfter, Duration took) {
+  private static final String STATUS = "status ";
   private static final int GONE = 410;
   private static final int TEXT_CHARS_MAX = 200;
 
@@ -26,7 +27,16 @@ public record WebhookResponse(
     return status == GONE;
   }
 
-  /** Returns a line about a failure. */
+  /**
+   * Returns a line of {@link #failure} without the text of the endpoint, which can repeat its URL
+   * or the header fields of the request.
+   */
+  public static String withoutAnswer(String failure) {
+    int end = failure.indexOf(':');
+    return failure.startsWith(STATUS) && end > 0 ? failure.substring(0, end) : failure;
+  }
+
+  /** Returns a line about a failure, for admins. */
   public String failure() {
     String line =
         text.lines().map(String::strip).filter(one -> !one.isEmpty()).findFirst().orElse("");
@@ -35,8 +45,8 @@ public record WebhookResponse(
       return start;
     }
     if (status / 100 == 3) {
-      return "status " + status + ": redirects are not followed; change the URL to " + location;
+      return STATUS + status + ": redirects are not followed; change the URL to " + location;
     }
-    return "status " + status + (start.isEmpty() ? "" : ": " + start);
+    return STATUS + status + (start.isEmpty() ? "" : ": " + start);
   }
 }

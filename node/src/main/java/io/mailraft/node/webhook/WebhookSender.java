@@ -383,7 +383,7 @@ final class WebhookSender {
             .setError(error.substring(0, Math.min(ERROR_CHARS_MAX, error.length())));
     if (response.isGone()) {
       var _ = write(next.setDisabledUrl(endpoint.url().toString()).build());
-      LOG.warn("webhook disabled webhook={} url={} status=410", endpoint.name(), endpoint.url());
+      LOG.warn("webhook disabled webhook={} status=410", endpoint.name());
       queue.addClusterEvent(
           AddClusterEvent.newBuilder()
               .setKind(ClusterEventKind.WEBHOOK_DISABLED)
@@ -398,7 +398,10 @@ final class WebhookSender {
     }
     Duration delay = RetryDelay.after(next.getFailures(), response);
     if (state.getFailures() == 0) {
-      LOG.warn("webhook fails, retrying webhook={} error={}", endpoint.name(), next.getError());
+      LOG.warn(
+          "webhook fails, retrying webhook={} error={}",
+          endpoint.name(),
+          WebhookResponse.withoutAnswer(error));
     }
     return write(next.setNextMillis(now + delay.toMillis()).build());
   }

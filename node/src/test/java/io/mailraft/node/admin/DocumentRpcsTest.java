@@ -14,6 +14,7 @@ import io.mailraft.queue.ClusterDocuments;
 import io.mailraft.queue.DocumentConfirmation;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.shard.DeliveryCounts;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,12 +107,12 @@ class DocumentRpcsTest {
         .startsWith(
             "--- cluster document %d\n+++ cluster document %d\n".formatted(before, before + 1))
         .contains("+  eu: { connections: 5 }   # few\n");
-    GetDocumentResponse got = calls().get(GetDocumentRequest.getDefaultInstance());
+    GetDocumentResponse got = get(GetDocumentRequest.getDefaultInstance());
     assertThat(got.getYaml()).isEqualTo(text);
     assertThat(got.getAuthor()).isEqualTo("ann");
     assertThat(got.getComment()).isEqualTo("five");
     assertThat(got.getStampMillis()).isPositive();
-    assertThat(calls().get(GetDocumentRequest.newBuilder().setWithVersion(true).build()).getYaml())
+    assertThat(get(GetDocumentRequest.newBuilder().setWithVersion(true).build()).getYaml())
         .isEqualTo(
             "# ours\nversion: %d\nzones:\n  eu: { connections: 5 }   # few\n"
                 .formatted(before + 1));
@@ -214,7 +215,7 @@ class DocumentRpcsTest {
         "nothing was changed: version %d of the cluster document waits".formatted(before + 1),
         () -> apply("zones: { other: {} }"));
     assertThat(documents.orElseThrow().await(before + 2, TIMEOUT)).isTrue();
-    GetDocumentResponse restored = calls().get(GetDocumentRequest.getDefaultInstance());
+    GetDocumentResponse restored = get(GetDocumentRequest.getDefaultInstance());
     assertThat(restored.getYaml()).isEqualTo("zones: { old: {} }");
     assertThat(restored.getComment())
         .isEqualTo(
@@ -391,13 +392,13 @@ class DocumentRpcsTest {
     assertThat(versions.get(1).getVersion()).isEqualTo(first);
     assertThat(versions.get(1).getComment()).isEqualTo("first");
     assertThat(versions.get(1).getYamlBytes()).isEqualTo(19);
-    assertThat(calls().get(GetDocumentRequest.newBuilder().setVersion(first).build()).getYaml())
+    assertThat(get(GetDocumentRequest.newBuilder().setVersion(first).build()).getYaml())
         .isEqualTo("zones: { one: {} }\n");
     assertRejected(
         Status.Code.NOT_FOUND,
         "cluster document %d not found; available versions: 1 to %d"
             .formatted(first + 2, first + 1),
-        () -> calls().get(GetDocumentRequest.newBuilder().setVersion(first + 2).build()));
+        () -> get(GetDocumentRequest.newBuilder().setVersion(first + 2).build()));
   }
 
   @Test
@@ -431,5 +432,9 @@ class DocumentRpcsTest {
     String description = String.valueOf(error.getStatus().getDescription());
     assertThat(description.length()).isBetween(19_000, 20_100);
     assertThat(description).containsPattern("\\.\\.\\. and [0-9]+ more lines$");
+  }
+
+  private GetDocumentResponse get(GetDocumentRequest request) {
+    return calls().get(request, Caller.onAdminPort("ann", InetAddress.getLoopbackAddress()));
   }
 }

@@ -48,6 +48,7 @@ public final class AccessFixtures {
         watcher,
         ClusterAccounts.none(),
         PluginLogins.NONE,
+        _ -> Optional.empty(),
         InstantSource.system(),
         nanoTime);
   }

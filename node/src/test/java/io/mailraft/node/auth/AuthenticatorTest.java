@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.mailraft.config.AccessConfig;
 import io.mailraft.config.HookConfig;
+import io.mailraft.config.SecretHeaders;
 import io.mailraft.node.auth.Credentials.Password;
 import io.mailraft.node.auth.Credentials.Token;
 import java.io.IOException;
@@ -367,7 +368,8 @@ class AuthenticatorTest {
           byHook(
               new HookConfig(
                   URI.create("http://127.0.0.1:" + nonsense.getLocalPort() + "/"),
-                  Duration.ofSeconds(2)));
+                  Duration.ofSeconds(2),
+                  SecretHeaders.NONE));
       long deadline = System.nanoTime() + TIMEOUT.toNanos();
       int before;
       do {

@@ -1,6 +1,7 @@
 package io.mailraft.node.auth;
 
 import io.mailraft.config.HookConfig;
+import io.mailraft.config.SecretHeaders;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -60,7 +61,9 @@ public final class BrokenAnswers implements AutoCloseable {
   /** Returns hook settings with the URL of this server. */
   public HookConfig config() {
     return new HookConfig(
-        URI.create("http://127.0.0.1:" + server.getLocalPort() + "/"), Duration.ofSeconds(20));
+        URI.create("http://127.0.0.1:" + server.getLocalPort() + "/"),
+        Duration.ofSeconds(20),
+        SecretHeaders.NONE);
   }
 
   @Override

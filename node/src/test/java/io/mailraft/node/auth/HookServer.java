@@ -3,6 +3,7 @@ package io.mailraft.node.auth;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.config.HookConfig;
+import io.mailraft.config.SecretHeaders;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -105,7 +106,9 @@ public final class HookServer implements AutoCloseable {
   /** Returns hook settings with the URL of this server. */
   public HookConfig config(String pathAndQuery, Duration timeout) {
     return new HookConfig(
-        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + pathAndQuery), timeout);
+        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + pathAndQuery),
+        timeout,
+        SecretHeaders.NONE);
   }
 
   @Override

@@ -85,7 +85,8 @@ final class AccessRun {
 
   /** Adds a message hook. */
   AccessRun withConfig(HookServer server) {
-    MessageHook made = new MessageHook(server.config("/config", TIMEOUT), order -> order);
+    MessageHook made =
+        new MessageHook(server.config("/config", TIMEOUT), _ -> Optional.empty(), order -> order);
     open.push(made);
     hook = Optional.of(made);
     return this;

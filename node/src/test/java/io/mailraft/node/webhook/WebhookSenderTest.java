@@ -11,6 +11,7 @@ import io.mailraft.config.Cidr;
 import io.mailraft.config.DnsConfig;
 import io.mailraft.config.EventFilter;
 import io.mailraft.config.HostPort;
+import io.mailraft.config.SecretHeaders;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.config.WebhookConfig.Format;
 import io.mailraft.delivery.dns.DnsResolver;
@@ -127,7 +128,8 @@ class WebhookSenderTest {
         batch,
         64 << 10,
         Duration.ofSeconds(5),
-        List.of(LOOPBACK));
+        List.of(LOOPBACK),
+        SecretHeaders.NONE);
   }
 
   private WebhookConfig endpoint(URI url) {
@@ -367,7 +369,8 @@ class WebhookSenderTest {
               endpoint.batch(),
               endpoint.requestBytesMax(),
               endpoint.timeout(),
-              endpoint.allowedNetworks()),
+              endpoint.allowedNetworks(),
+              SecretHeaders.NONE),
           true);
       awaitEvents(receiver, 1);
     } finally {
@@ -410,7 +413,8 @@ class WebhookSenderTest {
               gone.batch(),
               gone.requestBytesMax(),
               gone.timeout(),
-              gone.allowedNetworks()));
+              gone.allowedNetworks(),
+              SecretHeaders.NONE));
       Await.until(
           TIMEOUT,
           "the new URL gets the event",
@@ -462,7 +466,8 @@ class WebhookSenderTest {
                 1,
                 1,
                 TIMEOUT,
-                List.of());
+                List.of(),
+                SecretHeaders.NONE);
         assertThat(client.send(outside, sample).failure())
             .endsWith(
                 "127.0.0.1"

@@ -69,8 +69,8 @@ final class PostfixRewriting {
     if (value.filter(text -> text.contains("tcp:") || text.contains("socketmap:")).isPresent()) {
       result.task(
           parameter
-              + " asks a service. If it is postsrsd, use rewriting.srs with the same domain and key:"
-              + " docs/rewriting.md");
+              + " asks a service. If it is postsrsd, use rewriting.srs with the same domain and key,"
+              + " and acceptShortHashes: docs/rewriting.md");
       return;
     }
     for (Entry entry :
