@@ -25,7 +25,8 @@ smtp:
 
 http:
   listen: "192.0.2.12:8080"
-  allow: [192.0.2.0/24]         # clients that may send mail, and read the queue, health and metrics
+  allow: [192.0.2.0/24]         # clients that may connect, and read health and metrics
+  anonymous: [send, read]       # their rights without an account; by default, only clients on loopback have any
 
 zones:                          # first version of the cluster document
   default: { connections: 50 }

@@ -5,5 +5,5 @@ hooks:
         url: jdbc:postgresql://db.example.com/shop
         user: mailraft
         secret: shop-database
-        # Returns the account for a name and a password, or no row. crypt() belongs to the extension pgcrypto.
-        statement: SELECT name FROM customers WHERE name = ? AND password = crypt(?, password)
+        # Returns the account and its sender domains for a name and a password, or no row. crypt() belongs to the extension pgcrypto.
+        statement: SELECT name, domains FROM customers WHERE name = ? AND password = crypt(?, password)

@@ -10,6 +10,7 @@ import java.sql.Driver;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Properties;
 import java.util.ServiceLoader;
 
@@ -50,7 +51,15 @@ public final class SqlAccounts implements Plugin, AuthenticationHook {
       query.setString(1, user);
       query.setString(2, password);
       try (ResultSet account = query.executeQuery()) {
-        return account.next() ? LoginResult.accept(account.getString(1)) : LoginResult.UNKNOWN;
+        if (!account.next()) {
+          return LoginResult.UNKNOWN;
+        }
+        // Without this limit, a customer could send signed mail of all other customers.
+        String domains = account.getString(2);
+        return domains == null || domains.isBlank()
+            ? LoginResult.REFUSED
+            : LoginResult.accept(account.getString(1))
+                .withDomains(List.of(domains.strip().split("\\s*,\\s*")));
       }
     }
   }

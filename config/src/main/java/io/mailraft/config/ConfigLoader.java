@@ -81,6 +81,7 @@ public final class ConfigLoader {
     List<SmtpConfig> smtp = ListenerReader.smtp(root, access.knowsAccounts());
     Optional<SmtpConfig> reportListener = ListenerReader.reportListener(root);
     HttpConfig http = ListenerReader.http(root.section("http"), access.knowsAccounts(), smtp);
+    Optional<MetricsConfig> metrics = ListenerReader.metrics(root.section("metrics"));
     AdminConfig admin = ListenerReader.admin(root.section("admin"));
     DnsConfig dns = DeliveryReader.dns(root.section("dns"));
     DeliveryConfig delivery = DeliveryReader.delivery(root.section("delivery"));
@@ -97,6 +98,7 @@ public final class ConfigLoader {
             smtp,
             reportListener,
             http,
+            metrics,
             admin,
             dns,
             document,

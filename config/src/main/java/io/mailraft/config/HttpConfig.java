@@ -16,6 +16,8 @@ import java.util.Set;
  * @param auth authentication of clients
  * @param tls certificate and key; if set, the listener accepts HTTPS only
  * @param anonymous rights of clients without an account, for messages without an owner
+ * @param anonymousBeyondLoopback whether clients on other machines have these rights, too; only if
+ *     the settings name the rights
  * @param hideClientAddress whether the Received header of messages omits the address of the client
  * @param scheduleByDate whether a message with a Date in the future is sent at that time
  * @param names host names, in lower case, that clients without an account may use in the Host field
@@ -28,6 +30,7 @@ public record HttpConfig(
     ListenerAuth auth,
     Optional<ListenerCertificate> tls,
     Set<AccessRight> anonymous,
+    boolean anonymousBeyondLoopback,
     boolean hideClientAddress,
     boolean scheduleByDate,
     Set<String> names) {
@@ -53,6 +56,7 @@ public record HttpConfig(
         ListenerAuth.OPTIONAL,
         Optional.empty(),
         ANONYMOUS_DEFAULT,
+        false,
         false,
         false,
         Set.of());

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reader of the listeners: the sections {@code smtp}, {@code http} and {@code admin}. */
+/**
+ * Reader of the listeners: the sections {@code smtp}, {@code http}, {@code metrics} and {@code
+ * admin}.
+ */
 final class ListenerReader {
   private static final Pattern NAME = Pattern.compile("[a-z0-9_-]{1,63}");
   private static final int SMTP_LISTENERS_MAX = 64;
@@ -176,6 +179,7 @@ final class ListenerReader {
             auth,
             tls,
             anonymousRights(section),
+            section.has("anonymous"),
             section.flag("hideClientAddress", false),
             section.flag("scheduleByDate", false),
             hostNames(section, smtp));
@@ -208,6 +212,14 @@ final class ListenerReader {
     smtp.forEach(listener -> names.add(listener.hostname()));
     names.addAll(section.list("names", List.of(), NAMES_MAX, ListenerReader::hostname));
     return names.stream().map(AsciiCase::lower).collect(Collectors.toSet());
+  }
+
+  /** Reads the listener for metrics and health checks; empty if it has no address. */
+  static Optional<MetricsConfig> metrics(YamlSection section) {
+    Optional<HostPort> listen = section.value("listen", ListenerReader::listen);
+    List<Cidr> allow = section.list("allow", List.of(), NETWORKS_MAX, Cidr::parse);
+    section.end();
+    return listen.map(address -> new MetricsConfig(address, allow));
   }
 
   static AdminConfig admin(YamlSection section) {

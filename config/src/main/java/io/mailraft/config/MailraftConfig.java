@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param smtp SMTP listeners, in the order of the file, with distinct names; at least one
  * @param reportListener SMTP listener for bounces and complaints
  * @param http HTTP listener
+ * @param metrics listener for metrics and health checks
  * @param admin gRPC admin listener
  * @param dns name servers
  * @param document initial cluster document
@@ -27,6 +28,7 @@ public record MailraftConfig(
     List<SmtpConfig> smtp,
     Optional<SmtpConfig> reportListener,
     HttpConfig http,
+    Optional<MetricsConfig> metrics,
     AdminConfig admin,
     DnsConfig dns,
     ClusterDocumentSettings document,

@@ -176,6 +176,7 @@ final class ConfigMappingTest {
                 Set.of(AccessRight.READ),
                 true,
                 true,
+                true,
                 Set.of(
                     "relay.example", "mx.example", LocalHostName.get().toLowerCase(Locale.ROOT))));
     assertThat(config.access())

@@ -628,6 +628,9 @@ final class Node implements AutoCloseable {
             access.security(config.http().tls()),
             routes -> registerCalls(routes, adminServices, audit));
     http = Optional.of(httpServers);
+    if (config.metrics().isPresent()) {
+      httpServers.openMetrics(config.metrics().get());
+    }
     token.publish(config.admin().listen().host(), httpServers.adminPort());
     nodeMetrics.http(httpServers::connections);
     try {

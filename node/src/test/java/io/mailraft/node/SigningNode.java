@@ -61,7 +61,8 @@ final class SigningNode implements AutoCloseable {
     OPEN,
     /** Does not allow reserved domains to clients without an account. */
     STRICT,
-    REPORTS
+    REPORTS,
+    METRICS
   }
 
   final AdminClient admin;
@@ -100,6 +101,7 @@ final class SigningNode implements AutoCloseable {
                 auth: { required: false, allowPlaintext: true }
               - { name: strict, listen: "127.0.0.1:%d", auth: { anyDomain: false } }
             reportListener: { listen: "127.0.0.1:%d" }
+            metrics: { listen: "127.0.0.1:%d" }
             """
                     .formatted(ports.toArray())
                 + """
@@ -234,6 +236,12 @@ final class SigningNode implements AutoCloseable {
       request.header("Authorization", "Basic " + base64(login + ":" + PASSWORD));
     }
     return client.sendAsync(request.build(), BodyHandlers.ofString()).join();
+  }
+
+  /** Sends a GET request without an account. */
+  HttpResponse<String> get(Port port, String path) {
+    URI uri = URI.create("http://127.0.0.1:" + port(port) + path);
+    return client.sendAsync(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).join();
   }
 
   /** Waits for the message that contains a text, or whose id is the text. */

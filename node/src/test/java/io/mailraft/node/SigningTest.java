@@ -1,22 +1,32 @@
 package io.mailraft.node;
 
+import static io.mailraft.node.SigningNode.Port.HTTP;
+import static io.mailraft.node.SigningNode.Port.METRICS;
 import static io.mailraft.node.SigningNode.Port.OPEN;
 import static io.mailraft.node.SigningNode.Port.REPORTS;
 import static io.mailraft.node.SigningNode.Port.STRICT;
 import static io.mailraft.node.SigningNode.account;
 import static io.mailraft.node.SigningNode.id;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.node.auth.UsersFileCommand;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -40,7 +50,8 @@ class SigningTest {
     node =
         new SigningNode(
             directory,
-            """
+            "access: { usersFile: '%s' }\n".formatted(usersFile(directory))
+                + """
             dkim: { provider: relay.provider.example }
             mailerDaemon: { address: mailer-daemon@example.com }
             reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [returned] }
@@ -79,6 +90,19 @@ class SigningTest {
             throw new UncheckedIOException(e);
           }
         });
+  }
+
+  private static Path usersFile(Path directory) {
+    Path file = directory.resolve("users");
+    for (List<String> account : List.of(List.of("filed"), List.of("--any-domain", "trusted"))) {
+      List<String> command = new ArrayList<>(List.of("add", "-f", file.toString()));
+      command.addAll(account);
+      PrintStream silent = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
+      InputStream password = new ByteArrayInputStream(SigningNode.PASSWORD.getBytes(UTF_8));
+      assertThat(UsersFileCommand.run(command, password, silent, silent, Optional.empty()))
+          .isZero();
+    }
+    return file;
   }
 
   @AfterAll
@@ -190,6 +214,33 @@ class SigningTest {
             "From: boss@B\u00fccher.example",
             "From: a@deep.below.shop.example")) {
       assertThat(send("plain", "a@free.example", header).code()).as(header).isEqualTo(550);
+    }
+  }
+
+  @Test
+  void i12_accounts_of_the_users_file_need_the_right_for_reserved_domains() throws Exception {
+    assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
+    assertThat(node.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");
+  }
+
+  @Test
+  void i12_a_new_reservation_names_the_accounts_that_lose_access() throws Exception {
+    node.set(account("branch", "branch.new.example"));
+    assertThat(node.set(account("first", "new.example")).getLosingAccessList())
+        .contains("branch", "filed", "plain")
+        .doesNotContain("auditor", "corp", "first", "gateway", "trusted");
+    assertThat(node.set(account("second", "new.example", "a.shop.example")).getLosingAccessList())
+        .isEmpty();
+  }
+
+  @Test
+  void i12_the_listener_for_metrics_has_nothing_but_metrics_and_health_checks() {
+    assertThat(node.get(METRICS, "/metrics").body()).contains("mailraft_");
+    assertThat(node.get(METRICS, "/healthz").statusCode()).isEqualTo(200);
+    assertThat(node.get(METRICS, "/readyz").statusCode()).isEqualTo(200);
+    for (String path : List.of("/", "/zones", "/v1/messages", "/v1/openapi.json")) {
+      assertThat(node.get(HTTP, path).statusCode()).as(path).isIn(200, 302, 307);
+      assertThat(node.get(METRICS, path).statusCode()).as(path).isEqualTo(404);
     }
   }
 

@@ -54,8 +54,10 @@ final class SqlExamplesTest {
     String url = "jdbc:h2:tcp://127.0.0.1:" + server.getPort() + "/./shop";
     try (Connection database = DriverManager.getConnection(url, "mailraft", "db-password");
         Statement statement = database.createStatement()) {
-      statement.execute("CREATE TABLE customers (name VARCHAR, password VARBINARY)");
-      statement.execute("INSERT INTO customers VALUES ('ann', HASH('SHA-256', 'secret'))");
+      statement.execute(
+          "CREATE TABLE customers (name VARCHAR, password VARBINARY, domains VARCHAR)");
+      statement.execute(
+          "INSERT INTO customers VALUES ('ann', HASH('SHA-256', 'secret'), 'a.example, *.a.example')");
       statement.execute(Files.readString(EXAMPLES.resolve("tenant-limit/tenants.sql")));
       statement.execute("UPDATE tenants SET allowed = 2");
       try (HookedNode node = new HookedNode(directory, "")) {

@@ -126,8 +126,21 @@ final class AccountCommand {
       var _ = printsJson(options, added, out);
     }
     spec.commandLine().getErr().println(ConsoleText.printable("added " + name));
+    explainLostAccess(added);
     explainFirst(options);
     return 0;
+  }
+
+  private void explainLostAccess(AccountInfo account) {
+    if (account.getLosingAccessCount() > 0) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              ConsoleText.printable(
+                  "These accounts lose access to the new domains of %s, or to their DKIM keys: %s. To keep it, they need --domain or --any-domain."
+                      .formatted(
+                          account.getName(), String.join(", ", account.getLosingAccessList()))));
+    }
   }
 
   private void explainFirst(ServerOptions options) throws AdminException {
@@ -202,7 +215,10 @@ final class AccountCommand {
             .setPassword(newPassword ? password() : "")
             .setReason(reason.text())
             .build();
-    return print(options, call(options, accounts -> accounts.setAccount(request)));
+    AccountInfo changed = call(options, accounts -> accounts.setAccount(request));
+    int status = print(options, changed);
+    explainLostAccess(changed);
+    return status;
   }
 
   @Command(
@@ -228,7 +244,7 @@ final class AccountCommand {
     table.row("roles", roles(account.getRolesList()));
     table.row("password", account.getPassword() ? "yes" : "no");
     table.row("trust routing", account.getTrustRouting() ? "yes" : "no");
-    table.row("sender domains", list(account.getDomainsList()));
+    table.row("sender domains", domains(account));
     table.row("zones", list(account.getZonesList()));
     table.row("networks", list(account.getNetworksList()));
     table.row("expires", time(account.getUntilMillis(), "never"));
@@ -257,6 +273,14 @@ final class AccountCommand {
     return roles.stream()
         .map(role -> role.name().toLowerCase(Locale.ROOT))
         .collect(Collectors.joining(", "));
+  }
+
+  private static String domains(AccountInfo account) {
+    String own = String.join(", ", account.getDomainsList());
+    if (account.getAnyDomain()) {
+      return own.isEmpty() ? "any" : "any; reserves " + own;
+    }
+    return own.isEmpty() ? "all unreserved" : own;
   }
 
   private static String list(List<String> values) {
@@ -309,7 +333,7 @@ final class AccountCommand {
       table.row(
           account.getName(),
           roles(account.getRolesList()),
-          list(account.getDomainsList()),
+          domains(account),
           list(account.getZonesList()),
           list(account.getNetworksList()),
           account.getPassword() ? "yes" : "no",

@@ -62,8 +62,15 @@ final class AccountOptions {
       split = ",",
       description =
           "Sender domain that the account can use: example.com, or *.example.com for its"
-              + " subdomains. Repeatable; '' for all (default).")
+              + " subdomains. The domain is then reserved for the accounts that have it. Repeatable; '' for all that are not reserved (default).")
   private @Nullable List<String> domains;
+
+  @Option(
+      names = "--any-domain",
+      negatable = true,
+      description =
+          "The account can use all sender domains, also those of other accounts. A later --domain without this option ends that.")
+  private Optional<Boolean> anyDomain = Optional.empty();
 
   @Option(
       names = "--zone",
@@ -103,7 +110,9 @@ final class AccountOptions {
     trustRouting.ifPresent(account::setTrustRouting);
     if (domains != null) {
       account.clearDomains().addAllDomains(withoutEmpty(domains));
+      account.setAnyDomain(account.getAnyDomain() && account.getDomainsCount() == 0);
     }
+    anyDomain.ifPresent(account::setAnyDomain);
     if (zones != null) {
       account.clearZones().addAllZones(withoutEmpty(zones));
     }

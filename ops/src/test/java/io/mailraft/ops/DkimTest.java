@@ -190,6 +190,18 @@ class DkimTest {
   }
 
   @Test
+  void i12_the_command_that_reserves_a_domain_lists_the_accounts_that_lose_access() {
+    run(0, "account", "add", "--generate", "plain");
+    run(0, "account", "add", "--generate", "--any-domain", "gateway");
+    assertThat(run(0, "account", "add", "--generate", "--domain", "bank.example", "bank"))
+        .contains("lose access to the new domains of bank, or to their DKIM keys: plain.");
+    assertThat(run(0, "account", "show", "gateway")).containsPattern("sender domains +any");
+    assertThat(run(0, "account", "set", "gateway", "--domain", "gateway.example"))
+        .containsPattern("sender domains +gateway.example")
+        .contains("DKIM keys: plain.");
+  }
+
+  @Test
   void secrets_are_listed_by_name_and_never_readable_on_disk() throws Exception {
     Path file = Files.writeString(cluster.directory().resolve("secret"), "Tr0ub4dor&3");
     run(0, "secret", "set", "relay-password", "--file", file.toString());

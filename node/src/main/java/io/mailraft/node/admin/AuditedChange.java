@@ -116,7 +116,8 @@ record AuditedChange(String action, String target, String settings, String reaso
 
   private static String settings(AuditLog.Entry call) {
     if (call.request() instanceof SetAccountRequest set) {
-      return fields(set.getAccount().toBuilder().clearName().clearKeys().build());
+      return fields(
+          set.getAccount().toBuilder().clearName().clearKeys().clearLosingAccess().build());
     }
     return call.response().orElse(call.request()) instanceof AddKeyResponse added
         ? "key " + fields(added.getKey())

@@ -38,7 +38,7 @@ public final class AccessControl implements AutoCloseable {
       InstantSource clock)
       throws IOException {
     this.cluster = new ClusterAccounts(entries);
-    this.accounts = new AccountStore(entries, cluster, clock);
+    this.accounts = new AccountStore(entries, cluster, () -> authenticator().accounts(), clock);
     try {
       authenticator =
           new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);

@@ -16,7 +16,8 @@ import java.util.function.BooleanSupplier;
  * @param rights its rights; without {@code READ} and {@code OPERATE}, only to its own messages
  * @param limits limits on its use
  * @param credential identifies the password or API key of the login, and changes with the password;
- *     empty for accounts of the hook
+ *     for a login by a hook, it identifies the state of the account with this name, and is empty if
+ *     there is none
  */
 public record Account(
     String name,
@@ -36,6 +37,11 @@ public record Account(
   /** Creates an account that can send, and read and change only its own messages. */
   public Account(String name, boolean trustRouting) {
     this(name, trustRouting, Set.of(AccessRight.SEND), AccountLimits.NONE, "");
+  }
+
+  /** Returns the account of a login that a hook has accepted, with the limits that it returned. */
+  public static Account ofHook(String name, AccountLimits limits) {
+    return new Account(name, false, Set.of(AccessRight.SEND), limits, "");
   }
 
   /** Returns whether the account has a right. */

@@ -31,10 +31,41 @@ public record AccountLimits(
   public static final AccountLimits ANY_DOMAIN =
       new AccountLimits(List.of(), true, Set.of(), List.of(), 0);
 
+  /** Maximum number of domains, of zones and of networks. */
+  static final int LIST_MAX = 1000;
+
   public AccountLimits {
     domains = List.copyOf(domains);
     zones = Set.copyOf(zones);
     networks = List.copyOf(networks);
+  }
+
+  /**
+   * Returns the limits that a hook has returned with a login.
+   *
+   * @throws IllegalArgumentException if a domain is invalid, or a list is too long
+   */
+  public static AccountLimits ofHook(List<String> domains, List<String> zones) {
+    if (domains.size() > LIST_MAX || zones.size() > LIST_MAX) {
+      throw new IllegalArgumentException(
+          "a login has at most " + LIST_MAX + " domains and zones each");
+    }
+    return new AccountLimits(
+        domains.stream().map(DomainPattern::parse).toList(),
+        false,
+        Set.copyOf(zones),
+        List.of(),
+        0);
+  }
+
+  /** Returns these limits with the domains and zones of a hook, if it has returned some. */
+  AccountLimits with(AccountLimits ofHook) {
+    return new AccountLimits(
+        ofHook.domains.isEmpty() ? domains : ofHook.domains,
+        anyDomain && ofHook.domains.isEmpty(),
+        ofHook.zones.isEmpty() ? zones : ofHook.zones,
+        networks,
+        untilMillis);
   }
 
   /**

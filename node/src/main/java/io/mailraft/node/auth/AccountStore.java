@@ -29,6 +29,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Replicated store of accounts and their API keys. Changes return after this node uses them; other
@@ -42,7 +44,7 @@ public final class AccountStore {
 
   private static final int PASSWORD_CHARS_MIN = 8;
   private static final int KEYS_MAX = 100;
-  private static final int LIST_MAX = 1000;
+  private static final int LIST_MAX = AccountLimits.LIST_MAX;
   private static final int KEY_NAME_CHARS_MAX = 100;
 
   /** Limits of one log record. */
@@ -55,11 +57,19 @@ public final class AccountStore {
 
   private final Supplier<KeyValueStore> entries;
   private final ClusterAccounts accounts;
+  private final Supplier<Stream<Account>> known;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
 
-  public AccountStore(
-      Supplier<KeyValueStore> entries, ClusterAccounts accounts, InstantSource clock) {
+  /**
+   * @param known returns the accounts of the cluster and of the users file
+   */
+  AccountStore(
+      Supplier<KeyValueStore> entries,
+      ClusterAccounts accounts,
+      Supplier<Stream<Account>> known,
+      InstantSource clock) {
+    this.known = known;
     this.entries = entries;
     this.accounts = accounts;
     this.clock = clock;
@@ -184,6 +194,7 @@ public final class AccountStore {
    * @param requested roles, limits and expiry of the account; other fields are ignored
    * @param password new password; empty to keep the present one
    * @param create whether the account must not exist yet
+   * @return the account, with the names of the accounts that lose access to its new domains
    * @throws AccountException if a value is invalid, or the account exists
    * @throws QueueException if the result is unknown after a timeout
    */
@@ -208,6 +219,7 @@ public final class AccountStore {
         password.isEmpty()
             ? ""
             : ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random));
+    ReservedDomains before = accounts.reservedDomains().orElse(ReservedDomains.NONE);
     edit(
         name,
         current -> {
@@ -231,7 +243,38 @@ public final class AccountStore {
           }
           return next.build();
         });
-    return get(name);
+    return get(name).toBuilder().addAllLosingAccess(losingAccess(checked, before)).build();
+  }
+
+  /**
+   * Returns the accounts that could use the new domains of an account before, as senders or by the
+   * key of a parent domain.
+   */
+  private List<String> losingAccess(AccountInfo changed, ReservedDomains before) {
+    ReservedDomains added =
+        new ReservedDomains(
+            changed.getDomainsList().stream()
+                .map(DomainPattern::parse)
+                .filter(pattern -> !before.covers(pattern))
+                .collect(Collectors.toSet()));
+    if (added.patterns().isEmpty()) {
+      return List.of();
+    }
+    return known
+        .get()
+        .filter(account -> account.has(AccessRight.SEND) && !account.limits().anyDomain())
+        .filter(
+            account -> account.limits().domains().isEmpty() || losesKey(account.limits(), added))
+        .map(Account::name)
+        .sorted()
+        .limit(PAGE_MAX)
+        .toList();
+  }
+
+  private static boolean losesKey(AccountLimits limits, ReservedDomains added) {
+    return limits.domains().stream()
+        .map(pattern -> pattern.subdomains() ? "any." + pattern.domain() : pattern.domain())
+        .anyMatch(domain -> added.closestParent(domain, limits).isPresent());
   }
 
   private void checkCount(int added) throws AccountException {
@@ -433,6 +476,7 @@ public final class AccountStore {
     AccountInfo.Builder info =
         AccountInfo.newBuilder()
             .setTrustRouting(user.trustRouting())
+            .setAnyDomain(user.account().limits().anyDomain())
             .setCreatedMillis(clock.millis());
     for (AccessRight right : AccessRight.values()) {
       if (user.account().has(right)) {

@@ -1,11 +1,13 @@
 package io.mailraft.node.auth;
 
+import com.google.common.base.Splitter;
 import io.mailraft.config.HookConfig;
 import io.mailraft.node.auth.Credentials.Password;
 import io.mailraft.node.auth.Credentials.Token;
 import io.mailraft.node.secrets.StoredSecrets;
 import java.net.URI;
 import java.net.http.HttpRequest;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,11 @@ public final class AuthHook implements AutoCloseable {
 
   /** Response header with the account name of a token. */
   private static final String USER_HEADER = "X-Authenticated-User";
+
+  /** Response headers with the limits of the login. */
+  private static final String DOMAINS_HEADER = "X-Allowed-Domains";
+
+  private static final String ZONES_HEADER = "X-Allowed-Zones";
 
   private final String name;
   private final HookClient client;
@@ -84,7 +91,23 @@ public final class AuthHook implements AutoCloseable {
           USER_HEADER);
       return new AuthResult.Unavailable();
     }
-    return new AuthResult.Accepted(new Account(account, false));
+    try {
+      AccountLimits limits =
+          AccountLimits.ofHook(list(response, DOMAINS_HEADER), list(response, ZONES_HEADER));
+      return new AuthResult.Accepted(Account.ofHook(account, limits));
+    } catch (IllegalArgumentException e) {
+      LOG.warn("{} returned invalid limits, logins get 454 or 503: {}", name, e.getMessage());
+      return new AuthResult.Unavailable();
+    }
+  }
+
+  /**
+   * Returns the items of a header with commas. An empty header has one item, which allows nothing.
+   */
+  private static List<String> list(HookClient.Answer response, String header) {
+    return response.headers().allValues(header).stream()
+        .flatMap(Splitter.on(',').trimResults()::splitToStream)
+        .toList();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.mailraft.node.auth;
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.config.AccessConfig;
+import io.mailraft.config.AccessRight;
 import io.mailraft.config.Quotas;
 import io.mailraft.node.auth.Credentials.Password;
 import io.mailraft.node.auth.Credentials.Token;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -26,6 +28,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
@@ -45,6 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class Authenticator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
   private static final String MAC = "HmacSHA256";
+  private static final String HOOK = "hook ";
   private static final int CACHED_MAX = 100_000;
 
   /** Queue length of the password checks. One check takes about ten milliseconds. */
@@ -157,6 +161,15 @@ public final class Authenticator implements AutoCloseable {
     return cluster.reservedDomains();
   }
 
+  /** Returns the accounts of the cluster, and those of the users file that they do not hide. */
+  Stream<Account> accounts() {
+    return Stream.concat(
+        cluster.accounts(),
+        users.stream()
+            .flatMap(UsersFile::accounts)
+            .filter(account -> cluster.find(account.name()).isEmpty()));
+  }
+
   private boolean hasHook() {
     return hook.isPresent() || plugins.exist();
   }
@@ -199,17 +212,41 @@ public final class Authenticator implements AutoCloseable {
     if (!(result instanceof AuthResult.Accepted accepted)) {
       return result;
     }
-    Account account = accepted.account();
+    Account account =
+        accepted.account().credential().isEmpty()
+            ? withLimitsOfName(accepted.account())
+            : accepted.account();
     Optional<String> problem = problem(account, client);
     if (problem.isEmpty()) {
       lastLogins.onLogin(account);
-      return result;
+      return new AuthResult.Accepted(account);
     }
     LOG.atInfo()
         .addKeyValue("client", client.getHostAddress())
         .addKeyValue("account", account.name())
         .log("login refused: {}", problem.get());
     return new AuthResult.Refused(problem.get());
+  }
+
+  /**
+   * Adds the limits of the account with the same name to a login by a hook, but none of its roles.
+   */
+  private Account withLimitsOfName(Account login) {
+    return known(login.name())
+        .map(
+            known ->
+                new Account(
+                    login.name(),
+                    false,
+                    known.account().has(AccessRight.SEND) ? login.rights() : Set.of(),
+                    known.account().limits().with(login.limits()),
+                    hookCredential(known)))
+        .orElse(login);
+  }
+
+  /** Returns a text that changes with the limits of an account. */
+  private static String hookCredential(KnownAccount known) {
+    return HOOK + known.revision() + " " + known.account().limits().anyDomain();
   }
 
   private Optional<String> problem(Account account, InetAddress client) {
@@ -294,12 +331,18 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns whether a session may continue to use an account: the account has neither expired nor
-   * changed since the login, and its password or API key still exists. Accounts of the hook are
-   * checked only at the login.
+   * changed since the login, and its password or API key still exists. A hook is asked only at the
+   * login, but the account with the name of its login must not change.
    */
   public boolean isCurrent(Account account) {
-    return account.credential().isEmpty()
-        || find(account.name(), account.credential()).filter(account::equals).isPresent();
+    if (account.credential().isEmpty() || account.credential().startsWith(HOOK)) {
+      return known(account.name())
+              .map(Authenticator::hookCredential)
+              .orElse("")
+              .equals(account.credential())
+          && !account.limits().hasEnded(clock.millis());
+    }
+    return find(account.name(), account.credential()).filter(account::equals).isPresent();
   }
 
   /**

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -199,6 +200,12 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   /** Returns the number of accounts. */
   int count() {
     return current.map(accounts -> accounts.byName().size()).orElse(0);
+  }
+
+  Stream<Account> accounts() {
+    return current.stream()
+        .flatMap(accounts -> accounts.byName().values().stream())
+        .map(ClusterAccount::account);
   }
 
   Optional<ClusterAccount> find(String name) {

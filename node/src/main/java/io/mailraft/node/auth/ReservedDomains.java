@@ -1,6 +1,7 @@
 package io.mailraft.node.auth;
 
 import io.mailraft.config.DomainPattern;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -19,6 +20,17 @@ public record ReservedDomains(Set<DomainPattern> patterns) {
    */
   public boolean contains(String domain) {
     return patterns.contains(new DomainPattern(domain, false)) || hasWildcardAbove(domain);
+  }
+
+  /** Returns the closest parent of a domain that is reserved, and that an account does not have. */
+  public Optional<String> closestParent(String domain, AccountLimits account) {
+    for (int dot = domain.indexOf('.'); dot >= 0; dot = domain.indexOf('.', dot + 1)) {
+      String parent = domain.substring(dot + 1);
+      if (contains(parent) && !account.namesDomain(parent)) {
+        return Optional.of(parent);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns whether all domains of a pattern are reserved. */

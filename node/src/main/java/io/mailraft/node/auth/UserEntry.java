@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  */
 record UserEntry(Account account, PasswordHash hash) {
   private static final String TRUST_ROUTING = "trustRouting";
+  private static final String ANY_DOMAIN = "anyDomain";
 
   /** Rights to the messages of all accounts. Every account can send. */
   private static final Set<AccessRight> RIGHTS = EnumSet.of(AccessRight.READ, AccessRight.OPERATE);
@@ -68,14 +69,22 @@ record UserEntry(Account account, PasswordHash hash) {
       }
     }
     boolean trustRouting = words.contains(TRUST_ROUTING);
-    if (words.size() != rights.size() - 1 + (trustRouting ? 1 : 0)) {
+    boolean anyDomain = words.contains(ANY_DOMAIN);
+    if (words.size() != rights.size() - 1 + (trustRouting ? 1 : 0) + (anyDomain ? 1 : 0)) {
       throw new IllegalArgumentException(
           "unknown or repeated right after the hash; expected a comma-separated list of: "
               + TRUST_ROUTING
               + ", "
-              + RIGHTS.stream().map(UserEntry::word).collect(Collectors.joining(", ")));
+              + RIGHTS.stream().map(UserEntry::word).collect(Collectors.joining(", "))
+              + ", "
+              + ANY_DOMAIN);
     }
-    return new Account(name, trustRouting, rights, AccountLimits.NONE, credential);
+    return new Account(
+        name,
+        trustRouting,
+        rights,
+        anyDomain ? AccountLimits.ANY_DOMAIN : AccountLimits.NONE,
+        credential);
   }
 
   private static String word(AccessRight right) {
@@ -94,7 +103,8 @@ record UserEntry(Account account, PasswordHash hash) {
   static String rights(Account account) {
     Stream<String> routing = account.trustRouting() ? Stream.of(TRUST_ROUTING) : Stream.empty();
     Stream<String> others = RIGHTS.stream().filter(account.rights()::contains).map(UserEntry::word);
-    return Stream.concat(routing, others).collect(Collectors.joining(","));
+    Stream<String> domains = account.limits().anyDomain() ? Stream.of(ANY_DOMAIN) : Stream.empty();
+    return Stream.concat(Stream.concat(routing, others), domains).collect(Collectors.joining(","));
   }
 
   static String format(Account account, String hash) {

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Accounts of a users file, as of its last valid version. */
 final class UsersFile {
@@ -71,6 +72,10 @@ final class UsersFile {
 
   int count() {
     return users.byName.size();
+  }
+
+  Stream<Account> accounts() {
+    return users.byName.values().stream().map(UserEntry::account);
   }
 
   /** Reads the lines of a users file, without parsing them. */

@@ -41,6 +41,7 @@ public final class UsersFileCommand {
           "--config",
           "--directory",
           "--trust-routing",
+          "--any-domain",
           "--read",
           "--operate",
           "--generate",
@@ -52,7 +53,7 @@ public final class UsersFileCommand {
   private static final String HELP =
       """
       Usage: mailraft account add [--trust-routing] [--read] [--operate] [--generate]
-                               (-d DIR | -c FILE | -f FILE) NAME
+                               [--any-domain] (-d DIR | -c FILE | -f FILE) NAME
              mailraft account remove (-d DIR | -c FILE | -f FILE) NAME
              mailraft account list (-d DIR | -c FILE | -f FILE)
       Edits a users file. Running nodes reload it within two seconds. "add" prompts for
@@ -65,6 +66,7 @@ public final class UsersFileCommand {
                             directory
         -f, --file FILE     the users file; "add" creates it if it does not exist
         --trust-routing     X-Sending-Zone in the account's messages selects their zone
+        --any-domain        allow sender domains that are reserved for accounts of the cluster
         --read              allow reading the messages of all accounts
         --operate           allow cancelling and retrying the messages of all accounts
         --generate          generate a password and print it once, as SMTP and HTTP clients
@@ -83,6 +85,7 @@ public final class UsersFileCommand {
   private MailraftConfig settings = ConfigLoader.defaults();
   private Optional<String> name = Optional.empty();
   private boolean trustRouting;
+  private boolean anyDomain;
   private final Set<AccessRight> rights = EnumSet.noneOf(AccessRight.class);
   private boolean generate;
 
@@ -145,6 +148,7 @@ public final class UsersFileCommand {
           }
         }
         case "--trust-routing" -> trustRouting = true;
+        case "--any-domain" -> anyDomain = true;
         case "--read" -> rights.add(AccessRight.READ);
         case "--operate" -> rights.add(AccessRight.OPERATE);
         case "--generate" -> generate = true;
@@ -169,7 +173,7 @@ public final class UsersFileCommand {
     if (file.isEmpty()) {
       return usage("no users file; use -d DIR or -c FILE of a node, or -f FILE");
     }
-    boolean hasAddOptions = trustRouting || !rights.isEmpty() || generate;
+    boolean hasAddOptions = trustRouting || anyDomain || !rights.isEmpty() || generate;
     if (name.isPresent() == action.equals("list") || (!isAdd && hasAddOptions)) {
       return usage("wrong arguments for " + action + "; see mailraft account --help");
     }
@@ -203,7 +207,13 @@ public final class UsersFileCommand {
       return usage(
           "invalid password; expected 1 to " + Credentials.SECRET_CHARS_MAX + " characters");
     }
-    Account account = new Account(user, trustRouting, rights, AccountLimits.NONE, "");
+    Account account =
+        new Account(
+            user,
+            trustRouting,
+            rights,
+            anyDomain ? AccountLimits.ANY_DOMAIN : AccountLimits.NONE,
+            "");
     boolean exists =
         editor.put(user, UserEntry.format(account, PasswordHash.make(password.get(), random)));
     if (generate) {

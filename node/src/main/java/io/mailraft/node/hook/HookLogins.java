@@ -1,6 +1,7 @@
 package io.mailraft.node.hook;
 
 import io.mailraft.node.auth.Account;
+import io.mailraft.node.auth.AccountLimits;
 import io.mailraft.node.auth.AuthResult;
 import io.mailraft.node.auth.Credentials;
 import io.mailraft.node.auth.Credentials.Password;
@@ -9,8 +10,11 @@ import io.mailraft.node.auth.Transport;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.LoginResult;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Logins that hooks check.
@@ -18,6 +22,8 @@ import java.util.function.Supplier;
  * @param hooks returns the current hooks, which the caller closes
  */
 public record HookLogins(Supplier<HookChain> hooks) implements PluginLogins {
+  private static final Logger LOG = LoggerFactory.getLogger(HookLogins.class);
+
   @Override
   public boolean exist() {
     try (HookChain chain = hooks.get()) {
@@ -48,13 +54,17 @@ public record HookLogins(Supplier<HookChain> hooks) implements PluginLogins {
     Client client = new Client(transport.name(), address, transport.name(), "", "", "");
     try {
       return switch (chain.authenticate(client, credentials.name(), credentials.password())) {
-        case LoginResult.Accepted(String account) ->
+        case LoginResult.Accepted(String account, List<String> domains, List<String> zones) ->
             Credentials.isName(account)
-                ? new AuthResult.Accepted(new Account(account, false))
+                ? new AuthResult.Accepted(
+                    Account.ofHook(account, AccountLimits.ofHook(domains, zones)))
                 : new AuthResult.Unavailable();
         case LoginResult.Refused _, LoginResult.Unknown _ -> new AuthResult.Denied();
       };
     } catch (HookException e) {
+      return new AuthResult.Unavailable();
+    } catch (IllegalArgumentException e) {
+      LOG.warn("a hook returned invalid limits, logins get 454 or 503: {}", e.getMessage());
       return new AuthResult.Unavailable();
     }
   }

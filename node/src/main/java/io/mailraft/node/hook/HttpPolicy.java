@@ -140,7 +140,7 @@ final class HttpPolicy implements AutoCloseable {
     return switch (answer.status()) {
       case UNAUTHORIZED, FORBIDDEN -> LoginResult.REFUSED;
       case NOT_FOUND -> LoginResult.UNKNOWN;
-      default -> LoginResult.accept(read(answer).text("account").orElse(user));
+      default -> read(answer).login(user);
     };
   }
 

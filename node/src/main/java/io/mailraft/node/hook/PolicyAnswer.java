@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.mailraft.plugin.Decision;
+import io.mailraft.plugin.LoginResult;
 import io.mailraft.plugin.Message;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -36,7 +37,9 @@ record PolicyAnswer(Map<String, Object> fields) {
   static final PolicyAnswer NONE = new PolicyAnswer(Map.of());
 
   private static final Set<String> DECISION_FIELDS =
-      Set.of("action", "code", "status", "text", "seconds", "reason", "zone", "account");
+      Set.of(
+          "action", "code", "status", "text", "seconds", "reason", "zone", "account", "domains",
+          "zones");
 
   /** Fields that change the message. */
   private static final Set<String> CHANGE_FIELDS =
@@ -150,6 +153,22 @@ record PolicyAnswer(Map<String, Object> fields) {
                     + "; expected continue, refuse, defer, hold, zone or"
                     + " discard");
       };
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Returns the accepted login.
+   *
+   * @param user name from the client, which is the default for the account
+   * @throws IOException if a field is invalid
+   */
+  LoginResult login(String user) throws IOException {
+    try {
+      LoginResult.Accepted login = LoginResult.accept(text("account").orElse(user));
+      login = fields.containsKey("domains") ? login.withDomains(list("domains")) : login;
+      return fields.containsKey("zones") ? login.withZones(list("zones")) : login;
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }

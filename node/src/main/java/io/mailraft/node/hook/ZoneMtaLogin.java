@@ -1,5 +1,6 @@
 package io.mailraft.node.hook;
 
+import io.mailraft.config.DomainPattern;
 import io.mailraft.node.auth.AuthHook;
 import io.mailraft.node.auth.AuthResult;
 import io.mailraft.node.auth.Credentials.Password;
@@ -8,6 +9,7 @@ import io.mailraft.plugin.AuthenticationHook;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.LoginResult;
 import java.io.IOException;
+import java.util.List;
 
 /**
  * Application with the interface of ZoneMTA's plugin http-auth.
@@ -20,7 +22,11 @@ record ZoneMtaLogin(AuthHook hook) implements AuthenticationHook, AutoCloseable 
     Transport transport =
         client.protocol().equals(Transport.HTTP.name()) ? Transport.HTTP : Transport.SMTP;
     return switch (hook.authenticate(new Password(user, password), transport).join()) {
-      case AuthResult.Accepted(var account) -> LoginResult.accept(account.name());
+      case AuthResult.Accepted(var account) ->
+          new LoginResult.Accepted(
+              account.name(),
+              account.limits().domains().stream().map(DomainPattern::toString).toList(),
+              List.copyOf(account.limits().zones()));
       case AuthResult.Denied _, AuthResult.Refused _, AuthResult.Throttled _ -> LoginResult.REFUSED;
       case AuthResult.Unavailable _ ->
           throw new IOException("no valid answer; the line before has the reason");

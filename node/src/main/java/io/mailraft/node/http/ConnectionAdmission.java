@@ -55,7 +55,7 @@ final class ConnectionAdmission {
     InetAddress address = remote.getAddress();
     boolean proxy = Cidr.anyContains(config.proxies(), address);
     if (!proxy && !config.allow().isEmpty() && !Cidr.anyContains(config.allow(), address)) {
-      reject(channel, address, "address not in http.allow");
+      reject(channel, address, "address not in the allow list of " + config.listen());
       return;
     }
     String client = proxy ? "connection " + channel.id().asLongText() : ClientNetwork.of(address);

@@ -99,7 +99,7 @@ public final class HttpApi implements AutoCloseable {
             context,
             spool,
             () -> open,
-            new QueueAccess(queue, config.http().anonymous(), config.access().knowsAccounts()));
+            new QueueAccess(queue, config.http(), config.access().knowsAccounts()));
     SuppressionAccess suppressionAccess =
         new SuppressionAccess(
             suppressions,

@@ -15,6 +15,7 @@ import com.linecorp.armeria.server.ServerTlsConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.HttpConfig;
+import io.mailraft.config.MetricsConfig;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.mailraft.node.auth.TlsIdentity;
 import io.mailraft.node.http.console.ConsoleFiles;
@@ -33,6 +34,7 @@ import java.util.function.Supplier;
 
 /**
  * Server of the HTTP listener: access checks, health checks, metrics, and the registered API calls.
+ * The listener for metrics is the same server without accounts, calls and the web console.
  */
 final class HttpListener {
   private static final MediaType METRICS =
@@ -57,7 +59,18 @@ final class HttpListener {
    */
   private final boolean accountsOnly;
 
+  private final boolean metricsOnly;
+
+  /** Creates the listener for metrics. If everyone can reach it, health checks name no reasons. */
+  HttpListener(MetricsConfig metrics) {
+    this.config = new HttpConfig(metrics.listen(), metrics.allow());
+    this.security = ListenerSecurity.NONE;
+    this.accountsOnly = !metrics.listen().isLoopback() && metrics.allow().isEmpty();
+    this.metricsOnly = true;
+  }
+
   HttpListener(HttpConfig config, ListenerSecurity security) {
+    this.metricsOnly = false;
     this.config = config;
     this.security = security;
     this.accountsOnly = requiresAuthentication() && config.allow().isEmpty();
@@ -108,8 +121,10 @@ final class HttpListener {
         .service(ALIVE, (context, request) -> HttpServers.text(HttpStatus.OK, "alive"))
         .service(READY, (context, request) -> respondAsync(context, () -> readiness(unready.get())))
         .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS));
-    new ConsoleFiles().register(server);
-    routes.accept(server);
+    if (!metricsOnly) {
+      new ConsoleFiles().register(server);
+      routes.accept(server);
+    }
     return server.build();
   }
 
@@ -133,6 +148,14 @@ final class HttpListener {
    * The decorator that is added last runs first: limit, Origin, allow list, authentication, Host.
    */
   private void guard(ServerBuilder server) {
+    if (metricsOnly) {
+      // Beyond loopback, monitoring systems use host names that the node cannot know.
+      if (config.listen().isLoopback()) {
+        server.decorator(new LocalHostGuard());
+      }
+      server.decorator(new OpenResponseLimit());
+      return;
+    }
     Set<String> health = Set.of(ALIVE, READY);
     // If accounts are the only access control, health checks may use any Host: they return a fixed
     // text.

@@ -10,6 +10,7 @@ import io.mailraft.config.AdminConfig;
 import io.mailraft.config.BindErrors;
 import io.mailraft.config.HostPort;
 import io.mailraft.config.HttpConfig;
+import io.mailraft.config.MetricsConfig;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -20,9 +21,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The HTTP listener and the admin listener of a node. */
+/** The HTTP listener, the admin listener and the listener for metrics of a node. */
 public final class HttpServers implements AutoCloseable {
   /** HTTP/2 limits. They bound what a client can make the server store for one connection. */
   static final int STREAMS_PER_CONNECTION = 100;
@@ -35,6 +37,8 @@ public final class HttpServers implements AutoCloseable {
 
   private final Server http;
   private final Server admin;
+  private final Function<MetricsConfig, Server> metricsServers;
+  private volatile Optional<Server> metricsOnly = Optional.empty();
 
   /**
    * Binds both listeners.
@@ -61,6 +65,7 @@ public final class HttpServers implements AutoCloseable {
     requireRestricted("HTTP", httpConfig.listen(), listener.isRestricted());
     requireRestricted("admin", adminConfig.listen(), false);
     this.http = listener.server(metrics, unready, routes);
+    this.metricsServers = config -> new HttpListener(config).server(metrics, unready, _ -> {});
     this.admin = AdminListener.server(adminConfig, adminServices, token, unready);
     try {
       start(http, httpConfig.listen(), "http.listen");
@@ -69,6 +74,17 @@ public final class HttpServers implements AutoCloseable {
       close();
       throw e;
     }
+  }
+
+  /**
+   * Binds the listener for metrics and health checks.
+   *
+   * @throws IOException if the address cannot be bound; the message names it
+   */
+  public void openMetrics(MetricsConfig config) throws IOException {
+    Server server = metricsServers.apply(config);
+    metricsOnly = Optional.of(server);
+    start(server, config.listen(), "metrics.listen");
   }
 
   private static void requireRestricted(String name, HostPort listen, boolean restricted) {
@@ -129,9 +145,14 @@ public final class HttpServers implements AutoCloseable {
         .orElseThrow(() -> new IllegalStateException("the listener is not open"));
   }
 
-  /** Starts to close both listeners. Netty's threads need two seconds without events to end. */
+  /** Starts to close all listeners. Netty's threads need two seconds without events to end. */
   public CompletableFuture<Void> closeAsync() {
-    return CompletableFuture.allOf(http.closeAsync(), admin.closeAsync());
+    return CompletableFuture.allOf(
+        http.closeAsync(),
+        admin.closeAsync(),
+        metricsOnly
+            .map(Server::closeAsync)
+            .orElseGet(() -> CompletableFuture.completedFuture(null)));
   }
 
   @Override

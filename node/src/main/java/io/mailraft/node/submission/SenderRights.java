@@ -57,7 +57,7 @@ public record SenderRights(
     if (domain.isEmpty() && !reservedNow().patterns().isEmpty()) {
       return Optional.of("Cannot send mail from " + name);
     }
-    return isReservedForOthers(domain)
+    return reservedNow().contains(domain)
         ? Optional.of("The domain " + domain + " is reserved for other accounts")
         : Optional.empty();
   }
@@ -68,17 +68,7 @@ public record SenderRights(
    * @throws QueueException if the node has not read the accounts yet
    */
   Optional<String> reservedParent(String domain) throws QueueException {
-    for (int dot = domain.indexOf('.'); dot >= 0; dot = domain.indexOf('.', dot + 1)) {
-      String parent = domain.substring(dot + 1);
-      if (isReservedForOthers(parent)) {
-        return Optional.of(parent);
-      }
-    }
-    return Optional.empty();
-  }
-
-  private boolean isReservedForOthers(String domain) throws QueueException {
-    return !limits.anyDomain() && reservedNow().contains(domain) && !limits.namesDomain(domain);
+    return limits.anyDomain() ? Optional.empty() : reservedNow().closestParent(domain, limits);
   }
 
   private ReservedDomains reservedNow() throws QueueException {

@@ -19,6 +19,9 @@ import java.util.stream.Collectors;
  * message is accepted, and is stored in its envelope.
  */
 public final class SigningDecision {
+  /** Most domains in the From field of a message that is signed. */
+  private static final int DOMAINS_MAX = 10;
+
   private SigningDecision() {}
 
   /**
@@ -55,6 +58,9 @@ public final class SigningDecision {
     }
     boolean ambiguous = domains.size() > 1 || domains.contains("");
     Signing.Builder signing = Signing.newBuilder().setDomain(domain).setAmbiguous(ambiguous);
+    if (domains.size() > DOMAINS_MAX) {
+      return never("the From field has more than " + DOMAINS_MAX + " domains");
+    }
     for (String each : domains) {
       if (rights.problem(each).isPresent()) {
         String reason = "the client cannot use the sender domain that a rule or hook has set";

@@ -95,6 +95,7 @@ class HttpAuthenticatorTest {
                 HttpConfig.ANONYMOUS_DEFAULT,
                 false,
                 false,
+                false,
                 Set.of("relay.example")),
             new AdminConfig(new HostPort("127.0.0.1", 0)),
             List.of(NO_SERVICE.bindService()),

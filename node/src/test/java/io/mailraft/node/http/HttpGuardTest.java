@@ -77,6 +77,7 @@ class HttpGuardTest {
             HttpConfig.ANONYMOUS_DEFAULT,
             false,
             false,
+            false,
             Set.of("relay.example")),
         new AdminConfig(new HostPort(CLIENT, 0)),
         List.of(NO_SERVICE.bindService()),

@@ -117,6 +117,11 @@ public final class HttpCall {
     return context.clientAddress();
   }
 
+  /** Returns the address from which the connection comes. It can be that of a proxy. */
+  public InetAddress peer() {
+    return context.remoteAddress().getAddress();
+  }
+
   /** Returns the key for limits per client: the account, or else the network of the address. */
   public String clientName() {
     return ClientNetwork.name(account(), client());

@@ -80,7 +80,9 @@ public record HttpSubmissionContext(
         .orElseGet(
             () ->
                 SenderRights.withoutAccount(
-                    listener.anonymous().contains(AccessRight.SEND), listener.auth(), reserved));
+                    AnonymousRights.of(listener, exchange).contains(AccessRight.SEND),
+                    listener.auth(),
+                    reserved));
   }
 
   SmtpConfig limits() {

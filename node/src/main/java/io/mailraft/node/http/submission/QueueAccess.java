@@ -2,6 +2,7 @@ package io.mailraft.node.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.config.AccessRight;
+import io.mailraft.config.HttpConfig;
 import io.mailraft.node.auth.Account;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.HttpCall;
@@ -16,7 +17,6 @@ import io.mailraft.queue.shard.DeliveryCounts;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Access of HTTP clients to the queue. Each client sees only the messages that its rights cover;
@@ -28,17 +28,17 @@ import java.util.Set;
  */
 public final class QueueAccess {
   private final Queue queue;
-  private final Set<AccessRight> anonymous;
+  private final HttpConfig listener;
   private final boolean accounts;
   private final CursorCipher cursors;
 
   /**
-   * @param anonymous rights of clients without an account
+   * @param listener settings with the rights of clients without an account
    * @param accounts whether the settings of the node have accounts
    */
-  public QueueAccess(Queue queue, Set<AccessRight> anonymous, boolean accounts) {
+  public QueueAccess(Queue queue, HttpConfig listener, boolean accounts) {
     this.queue = queue;
-    this.anonymous = anonymous;
+    this.listener = listener;
     this.accounts = accounts;
     this.cursors = new CursorCipher(queue.entries());
   }
@@ -59,11 +59,12 @@ public final class QueueAccess {
               + " does not have the right "
               + right.name().toLowerCase(Locale.ROOT));
     }
-    if (exchange.account().isEmpty() && !anonymous.contains(right)) {
+    if (exchange.account().isEmpty() && !AnonymousRights.of(listener, exchange).contains(right)) {
       String word = right.name().toLowerCase(Locale.ROOT);
       throw forbidden(
           "clients without an account do not have the right "
               + word
+              + (listener.anonymous().contains(right) ? " beyond loopback and behind proxies" : "")
               + "; authenticate, or add "
               + word
               + " to http.anonymous");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.server.Server;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
-import io.mailraft.config.AccessRight;
+import io.mailraft.config.ConfigLoader;
 import io.mailraft.node.admin.LoneQueue;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.submission.CursorCipher;
@@ -58,7 +58,7 @@ class EventStreamEndpointTest {
             .setText("3 replies: rate_limited")
             .setUntilMillis(1_900_000_000_000L)
             .build());
-    QueueAccess access = new QueueAccess(queue, Set.of(AccessRight.READ), false);
+    QueueAccess access = new QueueAccess(queue, ConfigLoader.defaults().http(), false);
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
     try (BlockingCalls calls = new BlockingCalls(4, TIMEOUT, TIMEOUT);

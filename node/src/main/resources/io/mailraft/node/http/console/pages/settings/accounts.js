@@ -20,13 +20,20 @@ const endOf = (date) => (date ? Date.parse(date) + DAY_MILLIS : 0);
 
 export function Accounts() {
   const call = useCall(paths.accounts());
+  const [losing, setLosing] = useState([]);
+  const onChange = (result) => {
+    setLosing(result?.losingAccess ?? []);
+    call.reload();
+  };
   return html`
-    <p class="actions"><${AccountButton} text="New account" onDone=${call.reload} /></p>
+    <p class="actions"><${AccountButton} text="New account" onDone=${onChange} /></p>
+    ${losing.length > 0 &&
+    html`<p role="status">These accounts have lost access to the new sender domains, or to their DKIM keys: <${Text} value=${losing.join(", ")} /></p>`}
     <${Result} call=${call}>
       ${(data) => {
         const accounts = data.accounts;
         return html`
-          ${accounts.length === 0 ? html`<${Empty}>No accounts.<//>` : html`<${AccountTable} accounts=${accounts} onChange=${call.reload} />`}
+          ${accounts.length === 0 ? html`<${Empty}>No accounts.<//>` : html`<${AccountTable} accounts=${accounts} onChange=${onChange} />`}
           ${data.more && html`<p class="muted">Only the first ${accounts.length} accounts are shown.</p>`}
         `;
       }}
@@ -45,7 +52,7 @@ const AccountTable = ({ accounts, onChange }) => html`
           <tr key=${account.name}>
             <th><${Text} value=${account.name} /></th>
             <td>${roles(account.roles)}</td>
-            <td><${Text} value=${[...(account.domains), ...(account.zones), ...(account.networks)].join(", ") || "none"} /></td>
+            <td><${Text} value=${[...(account.anyDomain ? ["any domain"] : []), ...(account.domains), ...(account.zones), ...(account.networks)].join(", ") || "none"} /></td>
             <td><${Keys} account=${account} onChange=${onChange} /></td>
             <td>${account.lastUsedMillis > 0 ? html`<${Time} at=${account.lastUsedMillis} />` : "never"}</td>
             <td>${account.untilMillis > 0 ? html`<${Time} at=${account.untilMillis} />` : "never"}</td>
@@ -133,6 +140,7 @@ function AccountButton({ text, account, onDone }) {
     networks: (account?.networks ?? []).join(", "),
     date: lastDay(account?.untilMillis),
     trustRouting: account?.trustRouting ?? false,
+    anyDomain: account?.anyDomain ?? false,
   };
   const [form, setForm] = useState(initial);
   const set = (name, value) => setForm((last) => ({ ...last, [name]: value }));
@@ -148,6 +156,7 @@ function AccountButton({ text, account, onDone }) {
         // The account can expire during its last day.
         untilMillis: form.date === initial.date ? (account?.untilMillis ?? 0) : endOf(form.date),
         trustRouting: form.trustRouting,
+        anyDomain: form.anyDomain,
       },
       password: form.password,
       create: !account,
@@ -173,7 +182,11 @@ function AccountButton({ text, account, onDone }) {
           `,
         )}
       </fieldset>
-      <${Field} label="Sender domains" hint="Empty: all" ...${field("domains")} />
+      <${Field} label="Sender domains" hint="Reserved for the accounts that have them; empty: all that are not reserved" ...${field("domains")} />
+      <label class="check">
+        <input type="checkbox" checked=${form.anyDomain} onChange=${(event) => set("anyDomain", event.currentTarget.checked)} />
+        Any domain, also those of other accounts
+      </label>
       <${Field} label="Zones" hint="Empty: all" ...${field("zones")} />
       <${Field} label="Client networks" hint="Like 192.0.2.0/24; empty: all" ...${field("networks")} />
       <${Field} label="Last day" type="date" hint="Empty: the account does not expire" ...${field("date")} />
