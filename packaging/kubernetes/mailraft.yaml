@@ -12,15 +12,22 @@ cluster:
     certificate: /etc/mailraft/certificates/tls.crt
     key: /etc/mailraft/certificates/tls.key
     authority: /etc/mailraft/certificates/ca.crt
+# Clients need an account, because any pod can give itself a label. Passwords cross the network of the pods without TLS. If that
+# network is not encrypted or trusted, add "tls" to both listeners and remove allowPlaintext.
 smtp:
   listen: "0.0.0.0:2525"
   # hostname: mx.example.com    # name in the greeting and in EHLO
   # Networks of pods and machines. network-policy.yaml limits them to pods with the label mailraft-client.
   allow: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
+  auth: { required: true, allowPlaintext: true }
 http:
   listen: "0.0.0.0:8080"
   allow: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
-  names: [mailraft, mailraft.default.svc]   # names in URLs of clients; adapt the namespace
+  auth: { required: true, allowPlaintext: true }
+# For the probes and for Prometheus, without an account. Add the network of the machines if it is another one.
+metrics:
+  listen: "0.0.0.0:9464"
+  allow: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
 # The first cluster document. Afterwards, change it with "mailraft config apply".
 zones:
   default:

@@ -1,4 +1,5 @@
-# Only pods with the label mailraft-client: "true", in any namespace, can submit mail. Nodes reach each other.
+# Only pods with the label mailraft-client: "true", in any namespace, can submit mail, and only those with mailraft-monitoring: "true"
+# can read metrics. Nodes reach each other.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -16,6 +17,12 @@ spec:
       ports:
         - { port: smtp }
         - { port: http }
+    - from:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels: { mailraft-monitoring: "true" }
+      ports:
+        - { port: metrics }
     - from:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: mailraft }

@@ -59,19 +59,20 @@ spec:
           ports:
             - { name: smtp, containerPort: 2525 }
             - { name: http, containerPort: 8080 }
+            - { name: metrics, containerPort: 9464 }
             - { name: raft, containerPort: 7100 }
           # A node answers when it has joined the cluster, which takes longer if others are missing.
           startupProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /healthz, port: metrics }
             periodSeconds: 5
             failureThreshold: 120
           livenessProbe:
-            httpGet: { path: /healthz, port: http }
+            httpGet: { path: /healthz, port: metrics }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /readyz, port: http }
+            httpGet: { path: /readyz, port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:
