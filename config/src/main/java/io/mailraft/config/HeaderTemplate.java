@@ -83,6 +83,11 @@ public record HeaderTemplate(String text) {
                                 .collect(Collectors.joining(", ")))));
   }
 
+  /** Returns whether the result contains the value that the field had before. */
+  public boolean usesValue() {
+    return text.contains("{" + Placeholder.VALUE.id + "}");
+  }
+
   /** Returns the value for a message. */
   public String fill(Function<Placeholder, String> values) {
     StringBuilder filled = new StringBuilder();

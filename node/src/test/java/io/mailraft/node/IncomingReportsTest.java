@@ -179,6 +179,26 @@ class IncomingReportsTest {
   }
 
   @Test
+  void i13_a_long_message_id_of_a_stranger_is_cut() throws Exception {
+    String client =
+        """
+        import smtplib, sys
+        field = "Message-ID: <" + (" " + "\\u00fc" * 400 + "\\r\\n") * 1000
+        with smtplib.SMTP("127.0.0.1", int(sys.argv[1])) as smtp:
+            content = (field + "Subject: oversized\\r\\n\\r\\nx\\r\\n").encode()
+            smtp.sendmail("a@example.net", "postmaster@bounces.example.com", content)
+        """;
+    assertThat(run("python3", "-c", client, String.valueOf(reportPort))).isEmpty();
+    assertThat(get("/v1/messages?subject=oversized"))
+        .contains("\u00fc".repeat(400))
+        .hasSizeLessThan(3_000);
+    Await.until(
+        TIMEOUT,
+        "the forwarded mail",
+        () -> sent.stream().anyMatch(message -> message.content().length > 800_000));
+  }
+
+  @Test
   void each_recipient_has_a_return_path_of_its_own() throws Exception {
     String id = deliver("one@path.example", "two@path.example");
     assertThat(returnPath("one@path.example"))

@@ -31,6 +31,9 @@ public final class MessageHistory {
   /** Maximum number of rows of one page. */
   public static final int PAGE_MAX = 1000;
 
+  /** Size of the rows at which a page of the event stream ends. Each reader holds one page. */
+  private static final int STREAM_PAGE_BYTES_MAX = 256 << 10;
+
   private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(10);
 
   private final NodeReplicas replicas;
@@ -184,6 +187,7 @@ public final class MessageHistory {
     EventCursor cursor = after;
     boolean gap = false;
     int remaining = limit;
+    int bytes = 0;
     int shards = replicas.shards().size();
     for (int i = 0; i < shards && remaining > 0; i++) {
       int number = (first + i) % shards;
@@ -209,6 +213,11 @@ public final class MessageHistory {
                       event,
                       seq -> shard.recipient(id, seq));
           items.add(new StreamPage.Item(listed, number, cursor));
+          bytes +=
+              listed.message().envelope().getSerializedSize() + listed.what().getSerializedSize();
+          if (bytes >= STREAM_PAGE_BYTES_MAX) {
+            return new StreamPage(items, cursor, gap, false);
+          }
         } else if (!id.equals(MessageId.CLUSTER)) {
           // The timeline was deleted before the row of the event stream.
           gap = true;

@@ -36,6 +36,9 @@ final class MessageSearch {
   /** Maximum number of deliveries that are checked of a message if the index does not name one. */
   private static final int DELIVERIES_MAX = 1_000;
 
+  /** Size of the rows at which a page ends although it is not full. Many requests run at once. */
+  private static final int PAGE_BYTES_MAX = 512 << 10;
+
   /** Maximum number of deliveries in a match. */
   private static final int LISTED_MAX = 10;
 
@@ -46,6 +49,7 @@ final class MessageSearch {
   private final List<Match> matches = new ArrayList<>();
   private final long endNanos = System.nanoTime() + TIME_MAX.toNanos();
   private int checks;
+  private int pageBytes;
 
   MessageSearch(
       MessageHistory history, List<TimelineReader> shards, MessageQuery query, int limit) {
@@ -79,7 +83,10 @@ final class MessageSearch {
       for (var candidate : block.messages().entrySet()) {
         bound = candidate.getKey();
         check(bound, candidate.getValue());
-        if (matches.size() >= limit || checks >= CHECKS_MAX || System.nanoTime() - endNanos >= 0) {
+        if (matches.size() >= limit
+            || pageBytes >= PAGE_BYTES_MAX
+            || checks >= CHECKS_MAX
+            || System.nanoTime() - endNanos >= 0) {
           return new MessagePage(matches, Optional.of(bound));
         }
       }
@@ -130,8 +137,11 @@ final class MessageSearch {
       matching.addAll(matching(history.deliveries(id, 1, most)));
     }
     if (!matching.isEmpty() || !query.hasDeliveryConditions()) {
-      matches.add(
-          new Match(message.get(), matching.subList(0, Math.min(LISTED_MAX, matching.size()))));
+      List<ListedDelivery> listed = matching.stream().limit(LISTED_MAX).toList();
+      matches.add(new Match(message.get(), listed));
+      pageBytes +=
+          message.get().envelope().getSerializedSize()
+              + listed.stream().mapToInt(row -> row.delivery().getSerializedSize()).sum();
     }
   }
 

@@ -38,6 +38,7 @@ import io.mailraft.queue.shard.DeliveryCounts;
 import io.mailraft.queue.shard.DeliveryId;
 import io.mailraft.queue.shard.Lane;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.StoredTexts;
 import io.mailraft.queue.traffic.TrafficFile;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.io.IOException;
@@ -489,7 +490,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   public void report(long epoch, Outcome outcome) {
     int node = lease.first().join().node();
     int shard = MessageId.of(outcome.getId()).shard();
-    reporters.get(shard).report(node, epoch, claimReceivers.withClaim(shard, outcome, epoch));
+    Outcome stored = StoredTexts.shortened(outcome, StoredTexts.OUTCOME_CHARS_MAX);
+    reporters.get(shard).report(node, epoch, claimReceivers.withClaim(shard, stored, epoch));
   }
 
   /** Completes when all outcomes reported so far would survive a crash of this process (I6). */
@@ -566,14 +568,18 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * Adds an event that belongs to no message to the event stream. Blocks until the event is
    * committed.
    *
-   * @param event event with texts of at most 1,000 characters
+   * @param event event, whose texts are shortened to 1,000 characters
    * @throws QueueException if no majority committed the event in time, or a node is too old
    */
   public void addClusterEvent(AddClusterEvent event) throws QueueException {
     var _ =
         replicas
             .shardClient(MessageId.CLUSTER.shard())
-            .decide(Record.newBuilder().setClusterEvent(event).build(), CLUSTER_EVENT_TIMEOUT);
+            .decide(
+                Record.newBuilder()
+                    .setClusterEvent(StoredTexts.shortened(event, StoredTexts.TEXT_CHARS_MAX))
+                    .build(),
+                CLUSTER_EVENT_TIMEOUT);
   }
 
   /** Returns the open delivery status notifications of the shards that this node leads. */
@@ -594,7 +600,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         && replicas
                 .shardClient(shard)
                 .decide(
-                    Record.newBuilder().setReport(report).build(), settings.queue().submitTimeout())
+                    Record.newBuilder()
+                        .setReport(StoredTexts.shortened(report, StoredTexts.TEXT_CHARS_MAX))
+                        .build(),
+                    settings.queue().submitTimeout())
             instanceof ApplyResult.Accepted;
   }
 

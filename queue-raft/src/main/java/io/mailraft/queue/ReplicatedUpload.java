@@ -10,6 +10,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.StoredTexts;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -207,6 +208,12 @@ final class ReplicatedUpload implements Upload {
   public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
     if (closed) {
       throw new IllegalStateException("upload " + id + " is closed");
+    }
+    if (envelope.getSerializedSize() > StoredTexts.ENVELOPE_BYTES_MAX) {
+      String text =
+          "The envelope, tags and metadata of the message have %d bytes; the limit is %d"
+              .formatted(envelope.getSerializedSize(), StoredTexts.ENVELOPE_BYTES_MAX);
+      throw new QueueException(QueueException.Reason.INVALID, text, text);
     }
     StoreMessage.Builder message =
         StoreMessage.newBuilder()

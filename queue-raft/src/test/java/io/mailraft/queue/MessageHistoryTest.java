@@ -7,11 +7,22 @@ import static io.mailraft.queue.QueueCluster.recipients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.Attempt;
 import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Outcome;
+import io.mailraft.api.log.OutcomeKind;
+import io.mailraft.api.log.Outcomes;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Record;
 import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.log.ReportKind;
+import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.queue.MessageQuery.State;
 import io.mailraft.queue.Sink.Manner;
+import io.mailraft.queue.shard.Shard;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,6 +142,93 @@ class MessageHistoryTest {
         + item.event().what().getKind()
         + " "
         + item.event().recipient();
+  }
+
+  private static MessageId submit(Queue queue, Envelope envelope) throws QueueException {
+    try (Upload upload = queue.begin()) {
+      upload.write(ByteBuffer.wrap(body(100)));
+      return upload.commit(envelope, recipients(1));
+    }
+  }
+
+  @Test
+  void i13_large_rows_are_refused_or_shortened_and_pages_end_early() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      Queue queue = cluster.startAll().queue("n1");
+      cluster.sink("n1").manner(Manner.DELIVER);
+      Envelope.Builder envelope = Envelope.newBuilder().setSender("shop@example.com");
+      assertThatThrownBy(() -> submit(queue, envelope.setHelo("x".repeat(17_000)).build()))
+          .isInstanceOfSatisfying(
+              QueueException.class, refused -> assertThat(refused.reason().code()).isEqualTo(554))
+          .hasMessageContaining("the limit is 16384");
+
+      EventCursor start = queue.history().now();
+      List<MessageId> ids = new ArrayList<>();
+      for (int i = 0; i < 50; i++) {
+        ids.add(submit(queue, envelope.setHelo("x".repeat(15_000)).build()));
+      }
+      await(
+          "the ends",
+          () ->
+              ids.stream()
+                  .allMatch(
+                      id -> queue.history().message(id).orElseThrow().endedMillis().isPresent()));
+      MessageQuery query = from("shop@example.com");
+      assertThat(queue.history().search(query, Optional.empty(), 1_000).messages())
+          .hasSizeLessThan(40);
+      assertThat(all(queue.history(), query, 1_000)).containsExactlyInAnyOrderElementsOf(ids);
+      try (EventStream stream = queue.history().follow(start)) {
+        List<String> seen = new ArrayList<>();
+        for (StreamPage page = stream.next(1_000, SHORT);
+            !page.idle();
+            page = stream.next(1_000, SHORT)) {
+          assertThat(page.events()).hasSizeLessThan(20);
+          page.events().forEach(item -> seen.add(name(item)));
+        }
+        assertThat(seen).hasSize(100).doesNotHaveDuplicates();
+      }
+
+      assertThat(
+              queue.addReport(
+                  AddReport.newBuilder()
+                      .setId(ids.getFirst().toByteString())
+                      .setSeq(1)
+                      .setKind(ReportKind.OTHER_REPORT)
+                      .setText("x".repeat(5_000))
+                      .setToken(1)
+                      .build()))
+          .isTrue();
+      assertThat(
+              queue.history().events(ids.getFirst(), "", 10).events().getLast().what().getReply())
+          .hasSize(1_000)
+          .endsWith("x...");
+    }
+  }
+
+  @Test
+  void i13_a_record_with_a_large_row_does_not_enter_the_log() {
+    String text = "x".repeat(17_000);
+    ByteString id = new MessageId(1, 0).toByteString();
+    StoreMessage message = StoreMessage.newBuilder().setId(id).build();
+    Outcome outcome =
+        Outcome.newBuilder()
+            .setId(id)
+            .setKind(OutcomeKind.DELIVERED)
+            .setAttempt(Attempt.newBuilder().setTlsName(text))
+            .build();
+    List<Record.Builder> records =
+        List.of(
+            Record.newBuilder()
+                .setStoreMessage(
+                    message.toBuilder().setEnvelope(Envelope.newBuilder().setMessageId(text))),
+            Record.newBuilder()
+                .setStoreMessage(
+                    message.toBuilder()
+                        .addRecipients(Recipient.newBuilder().setSeq(1).setHeld(text))),
+            Record.newBuilder().setOutcomes(Outcomes.newBuilder().addOutcomes(outcome)));
+    for (Record.Builder record : records) {
+      assertThatThrownBy(() -> Shard.check(record.build())).hasMessageContaining("limit");
+    }
   }
 
   @Test

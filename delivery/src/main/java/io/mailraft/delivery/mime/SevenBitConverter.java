@@ -2,11 +2,13 @@ package io.mailraft.delivery.mime;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.config.MimeLimits;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.UnsendableContentException;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -26,7 +28,6 @@ public final class SevenBitConverter {
   /** Length of a line that is allowed, with its CRLF (RFC 5321 4.5.3.1.6). */
   private static final int LINE_BYTES = 1000;
 
-  private static final int DEPTH_MAX = 100;
   private static final int PART_HEADER_BYTES_MAX = 1 << 20;
 
   /** Subtypes of {@code message} that contain a whole message. */
@@ -52,6 +53,11 @@ public final class SevenBitConverter {
 
   /** Whether that part is a message in the message. */
   private boolean isMessage;
+
+  /** Fields in that header section so far. */
+  private int fields;
+
+  private int parts;
 
   private Optional<Sealed> sealed = Optional.empty();
   private PartEncoder encoder = new FillerText();
@@ -208,6 +214,12 @@ public final class SevenBitConverter {
       ByteArrayOutputStream section, int count, boolean lineEnds, ByteArrayOutputStream out)
       throws UnsendableContentException {
     if (count > 0 || !lineEnds || continued) {
+      if (section.size() == 0) {
+        fields = 0;
+      }
+      if (!continued && line[0] != ' ' && line[0] != '\t' && ++fields > MimeLimits.FIELDS_MAX) {
+        throw unsendable("the header of a part has more than " + MimeLimits.FIELDS_MAX + " fields");
+      }
       section.write(line, 0, count);
       if (lineEnds) {
         section.write('\r');
@@ -228,6 +240,7 @@ public final class SevenBitConverter {
   private void beginPart(HeaderFields section, boolean ofMessage, ByteArrayOutputStream out)
       throws UnsendableContentException {
     isMessage = false;
+    checkLimits(section);
     ContentType type = ContentType.of(section);
     String encoding =
         ContentType.withoutComment(section.value("content-transfer-encoding").orElse("7bit"))
@@ -268,6 +281,22 @@ public final class SevenBitConverter {
     }
   }
 
+  private void checkLimits(HeaderFields section) throws UnsendableContentException {
+    if (++parts > MimeLimits.PARTS_MAX) {
+      throw unsendable("more than " + MimeLimits.PARTS_MAX + " parts");
+    }
+    for (String name : List.of("content-type", "content-transfer-encoding")) {
+      if (section.value(name).orElse("").length() > MimeLimits.PARSED_FIELD_BYTES_MAX) {
+        throw unsendable(
+            "the field "
+                + name
+                + " of a part is longer than "
+                + MimeLimits.PARSED_FIELD_BYTES_MAX
+                + " bytes");
+      }
+    }
+  }
+
   private void beginMultipart(ContentType type) throws UnsendableContentException {
     if (type.subtype().equals("signed")) {
       sealed = Optional.of(new Sealed("a signed part"));
@@ -276,8 +305,8 @@ public final class SevenBitConverter {
     if (type.boundary().isEmpty()) {
       throw unsendable("a multipart has no boundary");
     }
-    if (boundaries.size() == DEPTH_MAX) {
-      throw unsendable("more than " + DEPTH_MAX + " nested parts");
+    if (boundaries.size() == MimeLimits.DEPTH_MAX) {
+      throw unsendable("more than " + MimeLimits.DEPTH_MAX + " nested parts");
     }
     boundaries.push(type.boundary().get().getBytes(ISO_8859_1));
   }

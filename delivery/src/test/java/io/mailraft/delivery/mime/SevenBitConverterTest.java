@@ -93,6 +93,20 @@ class SevenBitConverterTest {
   }
 
   @Test
+  void i13_a_structure_above_the_limits_is_not_converted() throws Exception {
+    String start = "Content-Type: multipart/mixed; boundary=b\r\n\r\n";
+    assertThatThrownBy(() -> convert(start + "--b\r\n\r\n".repeat(10_000)))
+        .hasMessageContaining("more than 10000 parts");
+    assertThatThrownBy(() -> convert(start + "--b\r\n" + "a:\r\n".repeat(2_001)))
+        .hasMessageContaining("more than 2000 fields");
+    assertThatThrownBy(
+            () -> convert(start + "--b\r\nContent-Type: " + "a".repeat(17_000) + "\r\n\r\n"))
+        .hasMessageContaining("longer than 16384 bytes");
+    String largest = "--b\r\n" + "a:\r\n b\r\n".repeat(2_000) + "\r\n";
+    assertThat(convert(start + largest.repeat(2) + "--b\r\n\r\n".repeat(9_997))).contains("a:");
+  }
+
+  @Test
   void comments_in_the_type_and_the_encoding_are_ignored() throws Exception {
     String part = "Content-Transfer-Encoding: (a) base64 (b)\r\n\r\nYQ==\r\n";
     assertThat(convert("Content-Type: (a)multipart(b)/mixed; (c) boundary=b\r\n\r\n--b\r\n" + part))

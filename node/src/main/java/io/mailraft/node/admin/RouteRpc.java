@@ -6,6 +6,7 @@ import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.RouteResponse;
 import io.mailraft.config.Cidr;
+import io.mailraft.config.MimeLimits;
 import io.mailraft.config.SmtpConfig;
 import io.mailraft.node.mime.HeaderSectionFilter;
 import io.mailraft.node.mime.ParsedHeaders;
@@ -120,9 +121,11 @@ final class RouteRpc {
     }
     if (section.tooLarge()) {
       throw new IllegalArgumentException(
-          "the headers are larger than the listener's limit of "
-              + listener.maxHeaderBytes()
-              + " bytes");
+          "the headers are larger than the listener's limit of %d bytes, of %d fields, or of %d bytes for From and Content-Type"
+              .formatted(
+                  listener.maxHeaderBytes(),
+                  MimeLimits.FIELDS_MAX,
+                  MimeLimits.PARSED_FIELD_BYTES_MAX));
     }
     // Domain and time matter only for added fields, which are not used here.
     return section.seal(listener.hostname(), Instant.EPOCH);

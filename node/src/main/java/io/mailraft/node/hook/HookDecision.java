@@ -5,6 +5,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.config.LogConfig;
 import io.mailraft.node.mime.SendingZoneHeader;
 import io.mailraft.plugin.Decision;
+import io.mailraft.queue.shard.StoredTexts;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import java.net.InetAddress;
@@ -33,6 +34,9 @@ public record HookDecision(
   private static final Logger LOG = LoggerFactory.getLogger(HookDecision.class);
 
   private static final Logger MESSAGES = LoggerFactory.getLogger(LogConfig.MESSAGES);
+
+  /** Limit of a reason, which is stored with each recipient. */
+  private static final int REASON_CHARS_MAX = 300;
 
   /** No changes. */
   public static final HookDecision NONE =
@@ -106,7 +110,7 @@ public record HookDecision(
   }
 
   private static String reason(String hook, String reason) {
-    return "hook " + hook + ": " + reason;
+    return StoredTexts.shortened("hook " + hook + ": " + reason, REASON_CHARS_MAX);
   }
 
   /** Returns the input of the router, with the zone of the hook if there is one. */

@@ -101,6 +101,10 @@ public record ScriptTrial(
         (sample.headers().strip().replace("\r\n", "\n").replace("\n", "\r\n") + "\r\n\r\n")
             .getBytes(StandardCharsets.UTF_8);
     filter.accept(section, 0, section.length);
+    if (filter.tooLarge()) {
+      throw new IllegalArgumentException(
+          "the header section of the sample is too large, or has too many fields; shorten it");
+    }
     // The wall clock is right here: a Date field is added if the sample has none.
     var _ = filter.seal("example.com", Instant.now());
     HeaderFields headers = filter.fields();

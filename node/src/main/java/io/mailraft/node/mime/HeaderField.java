@@ -59,13 +59,19 @@ record HeaderField(String path, String name, String value, boolean prepared) {
    */
   static HeaderField ofPart(String path, String name, String value, boolean prepared)
       throws JsonInputException {
+    return checked(path, name, value, prepared, VALUE_CHARS_MAX);
+  }
+
+  /** Creates a field like {@link #ofPart}, with another limit for the value. */
+  static HeaderField checked(String path, String name, String value, boolean prepared, int maxChars)
+      throws JsonInputException {
     if (!NAME.matches(name)) {
       throw JsonInputException.field(
           path,
           JsonInputException.quoted(name)
               + " is not a header name; use 1 to 100 visible ASCII characters without ':'");
     }
-    String text = HeaderEncoder.text(path, value, VALUE_CHARS_MAX).strip();
+    String text = HeaderEncoder.text(path, value, maxChars).strip();
     return new HeaderField(path, name, text, prepared);
   }
 

@@ -4,9 +4,14 @@ import io.mailraft.node.json.JsonInputException;
 import io.mailraft.plugin.HeaderSection;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Header section that hooks can change. Unchanged fields keep their bytes. Belongs to one thread,
@@ -131,14 +136,14 @@ public final class HeaderFields implements HeaderSection {
 
   @Override
   public void replace(List<Field> fields) {
-    List<Line> known = new ArrayList<>(lines);
+    Map<Field, Deque<Line>> known =
+        new TreeMap<>(Comparator.comparing(Field::name).thenComparing(Field::value));
+    lines.forEach(line -> known.computeIfAbsent(line.field(), _ -> new ArrayDeque<>(1)).add(line));
     List<Line> changed = new ArrayList<>(fields.size());
     for (Field field : fields) {
-      int same = 0;
-      while (same < known.size() && !known.get(same).field().equals(field)) {
-        same++;
-      }
-      changed.add(same < known.size() ? known.remove(same) : encoded(field.name(), field.value()));
+      Deque<Line> same = known.get(field);
+      changed.add(
+          same == null || same.isEmpty() ? encoded(field.name(), field.value()) : same.remove());
     }
     lines = List.copyOf(changed);
   }
@@ -150,7 +155,10 @@ public final class HeaderFields implements HeaderSection {
   private static Line encoded(String name, String value) {
     HeaderWriter writer = new HeaderWriter();
     try {
-      HeaderField field = HeaderField.ofPart(name, name, value, true);
+      // A list of recipients can be as long as the header section.
+      int maxChars =
+          AddressFieldEncoder.isAddressField(name) ? value.length() : HeaderField.VALUE_CHARS_MAX;
+      HeaderField field = HeaderField.checked(name, name, value, true, maxChars);
       if (value.indexOf('\n') >= 0 && HeaderEncoder.isAscii(value)) {
         writer.addFolded(name, name, value.replace("\r\n", "\n").replace("\n", "\r\n"));
       } else if (AddressFieldEncoder.isAddressField(name) && !HeaderEncoder.isAscii(value)) {

@@ -1,6 +1,7 @@
 package io.mailraft.node.mime;
 
 import com.google.re2j.Pattern;
+import io.mailraft.config.MimeLimits;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -25,6 +26,9 @@ import java.util.UUID;
  * <p>If the section does not end with an empty line, it ends before the first line that is not a
  * header field. That line belongs to the body, and an empty line is inserted before it, as other
  * relays do.
+ *
+ * <p>A section that exceeds a {@link Limit} must be refused. Other long fields, like To and
+ * References, pass unchanged. The filter keeps only the beginning of the values that it reads.
  */
 public final class HeaderSectionFilter {
   private static final int INITIAL_BYTES = 1024;
@@ -41,6 +45,29 @@ public final class HeaderSectionFilter {
       DateTimeFormatter.ofPattern("EEE, d MMM yyyy HH:mm:ss Z", Locale.ENGLISH)
           .withZone(ZoneOffset.UTC);
 
+  /** Fields that decide who may send a message, and how it is converted. No part may be ignored. */
+  private static final List<String> PARSED_FIELDS =
+      List.of("from", "content-type", "content-transfer-encoding");
+
+  /** Heap for the objects of a kept value, in addition to its characters. */
+  private static final int VALUE_HEAP_BYTES = 64;
+
+  /** Heap for the objects of a field in {@link HeaderFields}, in addition to its bytes. */
+  private static final int FIELD_HEAP_BYTES = 320;
+
+  /** {@link HeaderFields} has the bytes of each field, and its value in up to twice their size. */
+  private static final int FIELD_COPIES = 3;
+
+  /** Limit that a section can exceed. */
+  public enum Limit {
+    /** Size of the whole section. */
+    SECTION_BYTES,
+    /** {@link MimeLimits#FIELDS_MAX}. */
+    FIELDS,
+    /** {@link MimeLimits#PARSED_FIELD_BYTES_MAX}. */
+    PARSED_FIELD_BYTES
+  }
+
   private final int maxBytes;
   private byte[] section;
   private int length;
@@ -54,7 +81,9 @@ public final class HeaderSectionFilter {
   private int allBytes;
 
   private boolean complete;
-  private boolean tooLarge;
+  private Optional<Limit> exceeded = Optional.empty();
+  private int fieldCount;
+  private int keptBytes;
   private byte[] firstBodyLine = new byte[0];
 
   private boolean firstLineRead;
@@ -98,7 +127,7 @@ public final class HeaderSectionFilter {
       }
       receivedBytes += next - position;
       if (receivedBytes > maxBytes) {
-        tooLarge = true;
+        exceeded = Optional.of(Limit.SECTION_BYTES);
         complete = true;
         return count;
       }
@@ -106,6 +135,7 @@ public final class HeaderSectionFilter {
       position = next;
       if (lineEnds) {
         endLine();
+        complete |= exceeded.isPresent();
       }
     }
     return position - offset;
@@ -121,9 +151,14 @@ public final class HeaderSectionFilter {
     return allBytes < 0;
   }
 
-  /** Returns whether the section exceeds its limit. Its content is then incomplete. */
+  /** Returns whether the section exceeds a limit. Its content is then incomplete. */
   public boolean tooLarge() {
-    return tooLarge;
+    return exceeded.isPresent();
+  }
+
+  /** Returns the limit that the section exceeds. The result is final after {@link #seal}. */
+  public Optional<Limit> exceeded() {
+    return exceeded;
   }
 
   /**
@@ -188,7 +223,12 @@ public final class HeaderSectionFilter {
 
   /** Returns the heap use in bytes. */
   public int heldBytes() {
-    return section.length;
+    return section.length + keptBytes;
+  }
+
+  /** Returns the heap that the result of {@link #fields} needs, in bytes. */
+  public long fieldsHeapBytes() {
+    return (long) FIELD_COPIES * length + (long) FIELD_HEAP_BYTES * fieldCount;
   }
 
   /** Releases the memory. The filter must not be used afterwards. */
@@ -243,6 +283,7 @@ public final class HeaderSectionFilter {
     boolean folded = section[lineStart] == ' ' || section[lineStart] == '\t';
     if (folded && fieldStart >= 0) {
       lineStart = length;
+      checkField();
       return;
     }
     if (folded || !startsField()) {
@@ -256,6 +297,18 @@ public final class HeaderSectionFilter {
     fieldStart = lineStart;
     nameEnd = nextNameEnd;
     lineStart = length;
+    fieldCount++;
+    checkField();
+  }
+
+  /** Checks the limits after each line of a field. */
+  private void checkField() {
+    if (fieldCount > MimeLimits.FIELDS_MAX) {
+      exceeded = Optional.of(Limit.FIELDS);
+    } else if (length - fieldStart > MimeLimits.PARSED_FIELD_BYTES_MAX
+        && PARSED_FIELDS.stream().anyMatch(this::hasName)) {
+      exceeded = Optional.of(Limit.PARSED_FIELD_BYTES);
+    }
   }
 
   /**
@@ -338,21 +391,21 @@ public final class HeaderSectionFilter {
       return true;
     }
     if (dateValue.isEmpty()) {
-      dateValue = Optional.of(value);
+      dateValue = Optional.of(kept(value));
     }
     return false;
   }
 
   private boolean processFrom() {
     if (fromValue.isEmpty() && hasName("from")) {
-      fromValue = Optional.of(value());
+      fromValue = Optional.of(kept(value()));
     }
     return false;
   }
 
   private boolean processSubject() {
     if (subjectValue.isEmpty() && hasName("subject")) {
-      subjectValue = Optional.of(value());
+      subjectValue = Optional.of(kept(value()));
     }
     return false;
   }
@@ -373,7 +426,7 @@ public final class HeaderSectionFilter {
       return true;
     }
     if (messageIdValue.isEmpty()) {
-      messageIdValue = Optional.of(value);
+      messageIdValue = Optional.of(kept(value));
     }
     return false;
   }
@@ -384,7 +437,7 @@ public final class HeaderSectionFilter {
     }
     String value = value();
     if (sendingZoneValue.isEmpty() && !value.isEmpty()) {
-      sendingZoneValue = Optional.of(value);
+      sendingZoneValue = Optional.of(kept(value));
     }
     return true;
   }
@@ -393,7 +446,7 @@ public final class HeaderSectionFilter {
     if (!hasName("x-mailraft-tag")) {
       return false;
     }
-    tagValues.add(value());
+    tagValues.add(kept(value()));
     return true;
   }
 
@@ -409,6 +462,13 @@ public final class HeaderSectionFilter {
 
   private String value() {
     return ParsedHeaders.value(section, nameEnd, lineStart);
+  }
+
+  /** Returns the part of a value that stays in memory, and counts it. */
+  private String kept(String value) {
+    String start = value.substring(0, Math.min(value.length(), MimeLimits.PARSED_FIELD_BYTES_MAX));
+    keptBytes += VALUE_HEAP_BYTES + Character.BYTES * start.length();
+    return start;
   }
 
   private void append(String text) {

@@ -1,6 +1,8 @@
 package io.mailraft.node.mime;
 
 import io.mailraft.router.RoutingHeaders;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,6 +18,9 @@ import java.util.Set;
  * otherwise unchanged.
  */
 public final class ParsedHeaders implements RoutingHeaders {
+  /** Length of a line (RFC 5322 2.1.1). An id cannot be folded. */
+  private static final int MESSAGE_ID_BYTES_MAX = 998;
+
   private final byte[] section;
   private final int length;
   private final String messageId;
@@ -41,9 +46,21 @@ public final class ParsedHeaders implements RoutingHeaders {
     this.tagValues = List.copyOf(tagValues);
   }
 
-  /** Returns the Message-ID, which was added if the message had none. */
+  /**
+   * Returns the Message-ID, which was added if the message had none. A value of more than 998
+   * octets is cut between two characters.
+   */
   public String messageId() {
-    return messageId;
+    CharBuffer characters = CharBuffer.wrap(messageId);
+    // The encoder stops before the first character that does not fit.
+    var _ =
+        StandardCharsets.UTF_8
+            .newEncoder()
+            .encode(
+                characters,
+                ByteBuffer.allocate(Math.min(MESSAGE_ID_BYTES_MAX, 3 * messageId.length())),
+                true);
+    return messageId.substring(0, characters.position());
   }
 
   /** Returns the subject, decoded and shortened to 250 characters; empty if there is none. */

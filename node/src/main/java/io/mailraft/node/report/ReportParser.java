@@ -8,9 +8,11 @@ import jakarta.mail.BodyPart;
 import jakarta.mail.MessagingException;
 import jakarta.mail.Part;
 import jakarta.mail.Session;
+import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.InternetHeaders;
 import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeMultipart;
+import jakarta.mail.internet.ParseException;
 import jakarta.mail.util.ByteArrayDataSource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -38,6 +40,9 @@ final class ReportParser {
    * about as much time and memory as 10 KB of text. Anyone can send mail to the postmaster.
    */
   private static final int BOUNDARIES_MAX = 100;
+
+  /** The library needs quadratic time for a boundary. RFC 2046 5.1.1 allows 70 characters. */
+  private static final int BOUNDARY_CHARS_MAX = 200;
 
   /** Limit of the recipients in a report. A return path belongs to one. */
   private static final int GROUPS_MAX = 100;
@@ -102,6 +107,11 @@ final class ReportParser {
   }
 
   private static MimeMultipart parts(Part part) throws MessagingException, IOException {
+    String boundary = new ContentType(part.getContentType()).getParameter("boundary");
+    if (boundary == null || boundary.length() > BOUNDARY_CHARS_MAX) {
+      // Without the parameter, the library would take a line of any length as the boundary.
+      throw new ParseException("the boundary is missing or too long");
+    }
     byte[] content = part.getInputStream().readAllBytes();
     byte[] beginning = Arrays.copyOf(content, endOfParts(content));
     return new MimeMultipart(new ByteArrayDataSource(beginning, part.getContentType()));

@@ -1,5 +1,6 @@
 package io.mailraft.node.rewriting;
 
+import io.mailraft.config.MimeLimits;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.InternetHeaders;
@@ -26,6 +27,10 @@ final class FooterWriter {
 
   private static final int HEADER_BYTES_MAX = 64 << 10;
   private static final int DEPTH_MAX = 20;
+
+  /** Parts whose header is parsed. Each can get a footer, which makes the message larger. */
+  private static final int EXAMINED_PARTS_MAX = 100;
+
   private static final byte[] LINE_END = {'\r', '\n'};
 
   private final LineInput in;
@@ -35,6 +40,8 @@ final class FooterWriter {
 
   /** Whether the input is at a delimiter, or at its end. */
   private boolean hasLine;
+
+  private int examinedParts;
 
   FooterWriter(LineInput in, OutputStream out, FooterText footer) {
     this.in = in;
@@ -73,6 +80,7 @@ final class FooterWriter {
 
   /** Returns the Content-Type in a header section; empty if it is invalid. */
   static Optional<ContentType> type(Optional<String> value) {
+
     try {
       return Optional.of(
           value.isPresent() ? new ContentType(value.get()) : new ContentType("text/plain"));
@@ -105,14 +113,24 @@ final class FooterWriter {
    * @param shown whether readers show this part first
    */
   private void part(boolean shown) throws IOException {
+    if (!shown || examinedParts == EXAMINED_PARTS_MAX) {
+      copyToDelimiter(out);
+      return;
+    }
+    examinedParts++;
     ByteArrayOutputStream section = new ByteArrayOutputStream();
-    while (hasLine && !isDelimiter() && !in.isEmptyLine() && section.size() < HEADER_BYTES_MAX) {
+    int lines = 0;
+    while (hasLine
+        && !isDelimiter()
+        && !in.isEmptyLine()
+        && section.size() < HEADER_BYTES_MAX
+        && lines++ < MimeLimits.FIELDS_MAX) {
       in.writeTo(section);
       hasLine = in.next();
     }
     boolean complete = hasLine && in.isEmptyLine();
     Optional<InternetHeaders> headers =
-        shown && complete ? headers(section.toByteArray()) : Optional.empty();
+        complete ? headers(section.toByteArray()) : Optional.empty();
     Optional<ContentType> type =
         headers
             .filter(fields -> !isAttachment(fields))
@@ -198,8 +216,8 @@ final class FooterWriter {
       return false;
     }
     String line = in.text();
-    return boundaries.stream()
-        .anyMatch(boundary -> line.equals(boundary) || line.equals(boundary + "--"));
+    return boundaries.contains(line)
+        || (line.endsWith("--") && boundaries.contains(line.substring(0, line.length() - 2)));
   }
 
   private void copyToDelimiter(OutputStream target) throws IOException {

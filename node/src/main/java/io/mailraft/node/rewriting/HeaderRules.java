@@ -3,6 +3,7 @@ package io.mailraft.node.rewriting;
 import io.mailraft.config.HeaderRule;
 import io.mailraft.config.HeaderTemplate;
 import io.mailraft.config.HeaderTemplate.Placeholder;
+import io.mailraft.config.MimeLimits;
 import io.mailraft.node.submission.ClientInfo;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
@@ -55,18 +56,21 @@ public final class HeaderRules implements HeaderHook {
       return;
     }
     String start = name.substring(0, name.length() - 1);
-    headers.fields().stream()
-        .map(field -> field.name().toLowerCase(Locale.ROOT))
-        .filter(field -> field.startsWith(start))
-        .distinct()
-        .forEach(headers::remove);
+    headers.replace(
+        headers.fields().stream()
+            .filter(field -> !field.name().toLowerCase(Locale.ROOT).startsWith(start))
+            .toList());
   }
 
   /** Sets a field. Removes it if its new value is empty, so that no value of the client stays. */
   private static void set(Message message, String name, HeaderTemplate template) {
     String before = message.headers().values(name).stream().findFirst().orElse("");
+    if (before.length() > MimeLimits.PARSED_FIELD_BYTES_MAX && template.usesValue()) {
+      LOG.debug("header field not changed name={} length={}", name, before.length());
+      return;
+    }
     String value = template.fill(placeholder -> text(message, placeholder, before)).strip();
-    if (value.chars().anyMatch(c -> c > '~')) {
+    if (template.usesValue() && value.chars().anyMatch(c -> c > '~')) {
       // The new value is encoded as a whole, and the old one must not be encoded twice.
       String decoded = decoded(before);
       value = template.fill(placeholder -> text(message, placeholder, decoded)).strip();

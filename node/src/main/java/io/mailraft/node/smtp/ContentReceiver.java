@@ -105,6 +105,8 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
           switch (e.fault()) {
             case TOO_LARGE -> Reply.TOO_LARGE;
             case HEADER_TOO_LARGE -> Reply.HEADER_TOO_LARGE;
+            case TOO_MANY_FIELDS, FIELD_TOO_LONG ->
+                Reply.of(552, "5.3.4", String.valueOf(e.getMessage()));
             case MAIL_LOOP -> Reply.MAIL_LOOP;
             case SEVERAL_FROM_FIELDS ->
                 Reply.of(550, "5.7.1", "The message has more than one From field");

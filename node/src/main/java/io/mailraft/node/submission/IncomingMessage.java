@@ -137,19 +137,22 @@ public final class IncomingMessage implements AutoCloseable {
       throws InvalidContentException, QueueException {
     int before = headers.heldBytes();
     int taken = headers.accept(block, offset, count);
-    return switch (heap.take(headers.heldBytes() - before)) {
-      case TAKEN -> taken;
+    reserve(headers.heldBytes() - before);
+    return taken;
+  }
+
+  private void reserve(long heapBytes) throws InvalidContentException, QueueException {
+    switch (heap.take(heapBytes)) {
+      case TAKEN -> {}
       case NOT_NOW ->
           throw new QueueException(
               Reason.BUSY, "heap budget for header sections and recipients is used up");
       case NEVER -> throw new InvalidContentException(Fault.HEADER_TOO_LARGE);
-    };
+    }
   }
 
   private void endHeaders() throws InvalidContentException, QueueException, HookException {
-    if (headers.tooLarge()) {
-      throw new InvalidContentException(Fault.HEADER_TOO_LARGE);
-    }
+
     ParsedHeaders parsed = seal();
     parsedHeaders = Optional.of(parsed);
     if (headers.receivedHeaders() > context.limits().maxReceivedHeaders()) {
@@ -166,6 +169,7 @@ public final class IncomingMessage implements AutoCloseable {
       body.update(early, 0, early.length);
       return;
     }
+    reserve(headers.fieldsHeapBytes());
     MessageInspection started = new MessageInspection(context, hooks);
     inspection = Optional.of(started);
     if (announced.isPresent()) {
@@ -180,11 +184,25 @@ public final class IncomingMessage implements AutoCloseable {
 
   /** Completes the header section. Receivers disagree on which of several From fields counts. */
   private ParsedHeaders seal() throws InvalidContentException {
+    checkLimits();
     ParsedHeaders parsed = headers.seal(defaultDomain, context.clock().instant());
+    // If the content ends in the header section, its last line was not checked yet.
+    checkLimits();
     if (parsed.values("from").size() > 1) {
       throw new InvalidContentException(Fault.SEVERAL_FROM_FIELDS);
     }
     return parsed;
+  }
+
+  private void checkLimits() throws InvalidContentException {
+    if (headers.exceeded().isPresent()) {
+      throw new InvalidContentException(
+          switch (headers.exceeded().get()) {
+            case SECTION_BYTES -> Fault.HEADER_TOO_LARGE;
+            case FIELDS -> Fault.TOO_MANY_FIELDS;
+            case PARSED_FIELD_BYTES -> Fault.FIELD_TOO_LONG;
+          });
+    }
   }
 
   private void inspectHeaders(
@@ -214,10 +232,9 @@ public final class IncomingMessage implements AutoCloseable {
       throws InvalidContentException, QueueException {
     HeaderSectionFilter changed = inspected.headers(headers, received);
     if (changed != headers) {
+      reserve(changed.heldBytes());
       headers = changed;
-      if (headers.tooLarge()) {
-        throw new InvalidContentException(Fault.HEADER_TOO_LARGE);
-      }
+
       parsedHeaders = Optional.of(seal());
     }
     beginUpload().write(headers.section());

@@ -1,5 +1,7 @@
 package io.mailraft.node.submission;
 
+import io.mailraft.config.MimeLimits;
+
 /** Thrown if the content of a message exceeds a limit. */
 public final class InvalidContentException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -10,6 +12,13 @@ public final class InvalidContentException extends Exception {
     TOO_LARGE("the message is too large"),
     /** The header section is larger than the limit. */
     HEADER_TOO_LARGE("the header section is too large"),
+    /** The header section has too many fields. */
+    TOO_MANY_FIELDS("the header section has more than " + MimeLimits.FIELDS_MAX + " fields"),
+    /** A field that must be parsed is too long. */
+    FIELD_TOO_LONG(
+        "From, Content-Type or Content-Transfer-Encoding is longer than "
+            + MimeLimits.PARSED_FIELD_BYTES_MAX
+            + " bytes"),
     /** The message has more Received fields than allowed, which indicates a mail loop. */
     MAIL_LOOP("too many Received fields, mail loop"),
     /** The message has more than one From field (RFC 5322 3.6). */

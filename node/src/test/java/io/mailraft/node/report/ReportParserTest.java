@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.node.mime.MailLibrary;
+import io.mailraft.testkit.ThreadCost;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Random;
@@ -120,6 +122,25 @@ final class ReportParserTest {
     var _ = ReportParser.parse(message);
     var _ = ReportParser.attachedMessage(message);
     assertThat(thread.getCurrentThreadAllocatedBytes() - start).isLessThan(10 << 20);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void i13_a_long_boundary_takes_little_time(boolean declared) throws Exception {
+    String boundary = "-".repeat(60_000);
+    String part = "Content-Type: multipart/mixed" + (declared ? "; boundary=" + boundary : "");
+    byte[] message =
+        ("Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\n"
+                + part
+                + "\r\n\r\n--"
+                + boundary.substring(1)
+                + (declared ? "-" : "x")
+                + "\r\n\r\nx\r\n")
+            .getBytes(StandardCharsets.US_ASCII);
+    MailLibrary.configure();
+    assertThat(ReportParser.parse(message)).isEmpty(); // Loads classes.
+    assertThat(ThreadCost.of(() -> ReportParser.parse(message)).cpuTime())
+        .isLessThan(Duration.ofMillis(300));
   }
 
   @Test

@@ -234,4 +234,17 @@ final class FooterWriterTest {
           .isEqualTo(body.toString().replaceAll("\\s", ""));
     }
   }
+
+  @Test
+  void i13_a_limited_number_of_parts_gets_a_footer() throws Exception {
+    String copied = copy("multipart/alternative; boundary=b", "--b\n\nx\n".repeat(500) + "--b--\n");
+    assertThat(copied.lines().filter("second"::equals)).hasSize(100);
+    assertThat(copied.lines().filter("x"::equals)).hasSize(500);
+  }
+
+  @Test
+  void i13_a_part_with_too_many_fields_is_copied() throws Exception {
+    String body = "--b\n" + "a:\n".repeat(2_001) + "\nx\n--b--\n";
+    assertThat(copy("multipart/mixed; boundary=b", body)).isEqualTo(body);
+  }
 }

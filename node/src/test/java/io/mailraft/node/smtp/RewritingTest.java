@@ -181,7 +181,7 @@ final class RewritingTest {
 
   @Test
   void a_long_list_without_spaces_can_be_changed() throws Exception {
-    String others = "someone@example.org,".repeat(200);
+    String others = "someone@example.org,".repeat(2_000);
     MemoryUploads.Stored stored =
         send(
             "{ addresses: [{ match: '*@*.internal', replace: '*@example.com' }] }",

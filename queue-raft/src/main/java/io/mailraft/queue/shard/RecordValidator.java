@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.ClusterEventKind;
@@ -28,8 +29,7 @@ final class RecordValidator {
   /** Maximum number of deliveries in one order. */
   private static final int ORDERED_MAX = 10_000;
 
-  /** Maximum length of the reason of an order, in characters. */
-  private static final int REASON_MAX = 1_000;
+  private static final int REASON_MAX = StoredTexts.TEXT_CHARS_MAX;
 
   /** Orders that have an effect on a delivery whose claim has just ended. */
   private static final Set<OrderKind> AFTER_CLAIM =
@@ -89,6 +89,8 @@ final class RecordValidator {
 
   private static void message(StoreMessage message) {
     id(message.getId());
+    size("the envelope", message.getEnvelope());
+    message.getRecipientsList().forEach(recipient -> size("a recipient", recipient));
     if (message.getEnvelope().hasNotification()) {
       id(message.getEnvelope().getNotification().getId());
     }
@@ -103,6 +105,17 @@ final class RecordValidator {
     }
   }
 
+  private static void size(String what, Message row) {
+    if (row.getSerializedSize() > StoredTexts.ENVELOPE_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          what
+              + " has "
+              + row.getSerializedSize()
+              + " bytes; the limit is "
+              + StoredTexts.ENVELOPE_BYTES_MAX);
+    }
+  }
+
   private static void outcome(Outcome outcome) {
     id(outcome.getId());
     if (outcome.getKind() == OutcomeKind.OUTCOME_KIND_UNSPECIFIED
@@ -111,6 +124,12 @@ final class RecordValidator {
     }
     if (outcome.getNextZone().length() > REASON_MAX) {
       throw new IllegalArgumentException("name of the next zone is too long");
+    }
+    if (!StoredTexts.fits(outcome, StoredTexts.OUTCOME_CHARS_MAX)) {
+      throw new IllegalArgumentException(
+          "a text of an outcome exceeds the limit of "
+              + StoredTexts.OUTCOME_CHARS_MAX
+              + " characters");
     }
     if (outcome.getDelayMillis() < 0) {
       throw new IllegalArgumentException(
@@ -144,11 +163,9 @@ final class RecordValidator {
         || event.getKind() == ClusterEventKind.UNRECOGNIZED) {
       throw new IllegalArgumentException("unknown kind of cluster event: " + event.getKindValue());
     }
-    for (Object field : event.getAllFields().values()) {
-      if (field instanceof String text && text.length() > REASON_MAX) {
-        throw new IllegalArgumentException(
-            "a text of a cluster event exceeds the limit of " + REASON_MAX + " characters");
-      }
+    if (!StoredTexts.fits(event, REASON_MAX)) {
+      throw new IllegalArgumentException(
+          "a text of a cluster event exceeds the limit of " + REASON_MAX + " characters");
     }
   }
 
@@ -158,9 +175,7 @@ final class RecordValidator {
         || report.getKind() == ReportKind.UNRECOGNIZED) {
       throw new IllegalArgumentException("unknown kind of report: " + report.getKindValue());
     }
-    if (report.getSeq() < 1
-        || report.getText().length() > REASON_MAX
-        || report.getHost().length() > REASON_MAX) {
+    if (report.getSeq() < 1 || !StoredTexts.fits(report, REASON_MAX)) {
       throw new IllegalArgumentException("invalid delivery number or too long text of a report");
     }
   }

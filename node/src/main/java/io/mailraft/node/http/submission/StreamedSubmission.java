@@ -148,6 +148,8 @@ public final class StreamedSubmission implements AutoCloseable {
                   + context.limits().maxHeaderBytes()
                   + " bytes",
               e);
+      case TOO_MANY_FIELDS, FIELD_TOO_LONG ->
+          new JsonInputException(Fault.TOO_LARGE, String.valueOf(e.getMessage()), e);
       case MAIL_LOOP ->
           new JsonInputException(
               Fault.MAIL_LOOP,
