@@ -34,6 +34,18 @@ tests:
           - { labels: '{alertname="MailraftNoLeader"}', value: 1 }
           - { labels: '{alertname="MailraftNotReady"}', value: 1 }
 
+  - name: a poison message is held, and released after half an hour
+    interval: 1m
+    input_series:
+      - { series: 'mailraft_poison_deliveries{instance="n1"}', values: '0x5 30x30 0x30' }
+      - { series: 'mailraft_poison_deliveries{instance="n2"}', values: '0x5 30x30 0x30' }
+    promql_expr_test:
+      - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="MailraftPoisonMessage"}', value: 1 }
+      - { expr: 'ALERTS', eval_time: 50m, exp_samples: [] }
+
   - name: receivers refuse the mail of a zone
     interval: 1m
     input_series:

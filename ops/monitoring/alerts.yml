@@ -131,6 +131,15 @@ groups:
           remedy: The log of the nodes has the error. Check the program, like rspamd or a milter, on the machine of the node.
           runbook: docs/alerts/hook-failing.md
 
+      - alert: MailraftPoisonMessage
+        expr: max(mailraft_poison_deliveries) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} deliveries are held as poison"
+          description: Nodes have crashed or stalled four times while they worked on the same message. Other mail is delivered.
+          remedy: Run "mailraft why" for the held messages, correct the cause, and release or cancel them.
+          runbook: docs/alerts/poison-message.md
+
       - alert: MailraftReplicaBehind
         expr: mailraft_raft_apply_lag_entries > 1000
         for: 5m

@@ -22,6 +22,7 @@ public final class EventTypes {
           "bounce-reported",
           "complained",
           "report-received",
+          "incident",
           "domain-check-failed",
           "action-started",
           "action-ended",

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param zoneChanges how often the delivery has changed its zone since the last attempt that kept
  *     the zone
  * @param dsn parameters for delivery status notifications
+ * @param incidents crashes and stalls during earlier attempts of the message
  */
 public record Claim(
     String messageId,
@@ -33,7 +34,20 @@ public record Claim(
     Optional<String> lastSource,
     OtherSources others,
     int zoneChanges,
-    DsnParameters dsn) {
+    DsnParameters dsn,
+    Incidents incidents) {
+
+  /**
+   * Crashes and stalls of processes that worked on a message.
+   *
+   * @param round how often the message was released after it was held because of them
+   * @param count incidents since then
+   * @param isBlamed whether the last incident is blamed on this recipient, and there are others
+   */
+  public record Incidents(int round, int count, boolean isBlamed) {
+    /** The state of almost all messages. */
+    public static final Incidents NONE = new Incidents(0, 0, false);
+  }
 
   /** Limits the effect of zones that pass mail to each other. */
   private static final int ZONE_CHANGES_MAX = 5;
@@ -62,7 +76,8 @@ public record Claim(
         lastSource,
         others,
         0,
-        DsnParameters.NONE);
+        DsnParameters.NONE,
+        Incidents.NONE);
   }
 
   /**
@@ -83,7 +98,8 @@ public record Claim(
         source,
         others,
         zoneChanges,
-        dsn);
+        dsn,
+        incidents);
   }
 
   /** Begin of the message ids of probes. Ids of messages are hexadecimal. */

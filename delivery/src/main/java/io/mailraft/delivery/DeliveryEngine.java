@@ -48,6 +48,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -265,6 +266,13 @@ public final class DeliveryEngine implements AutoCloseable {
   /** Sets where the cluster accepts SMTP. MX records that lead there are mail loops. */
   public void clusterListeners(ClusterListeners listeners) {
     resources.connectionContext().resolver().listeners(listeners);
+  }
+
+  /** Returns the event loops, for checks that they run. */
+  public List<Executor> eventLoops() {
+    List<Executor> all = new ArrayList<>();
+    loops.forEach(all::add);
+    return all;
   }
 
   /** Returns the resolver of all DNS lookups. */

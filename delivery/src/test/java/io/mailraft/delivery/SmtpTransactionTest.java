@@ -446,7 +446,8 @@ class SmtpTransactionTest {
               plain.lastSource(),
               plain.others(),
               0,
-              new DsnParameters("HDRS", "QQ314", "SUCCESS,DELAY", "rfc822;bob@to.example"));
+              new DsnParameters("HDRS", "QQ314", "SUCCESS,DELAY", "rfc822;bob@to.example"),
+              Claim.Incidents.NONE);
       Outcome outcome = rig.deliver(List.of(claim)).getFirst();
       assertThat(outcome.details().orElseThrow().notifies()).isEqualTo(offered);
       assertThat(received.getFirst().mailParameters())

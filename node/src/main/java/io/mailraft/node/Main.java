@@ -8,6 +8,8 @@ import io.mailraft.config.Suggestion;
 import io.mailraft.node.auth.UsersFileCommand;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.mime.MailLibrary;
+import io.mailraft.node.progress.CrashMarker;
+import io.mailraft.node.progress.StallException;
 import io.mailraft.queue.QueueSettings;
 import io.mailraft.queue.Rejoin;
 import io.mailraft.queue.raft.RemovedNodeException;
@@ -19,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -340,6 +343,7 @@ public final class Main {
             InstantSource.system(),
             logs,
             onFailure);
+    CrashMarker.deleteAtExit(config.node().dataDir());
     node.follow(options.sources());
     FatalErrorHandler uncaught = new FatalErrorHandler(onFailure);
     Thread.setDefaultUncaughtExceptionHandler(uncaught);
@@ -348,6 +352,11 @@ public final class Main {
     Thread hook =
         new Thread(
             () -> {
+              if (end.getCount() > 0 && !hasSignal()) {
+                node.onCrash();
+                failures.add(
+                    new IllegalStateException("a plugin or library has called System.exit"));
+              }
               end.countDown();
               try {
                 stopped.await();
@@ -386,6 +395,10 @@ public final class Main {
     } else if (cause != null) {
       status.set(isIoFailure ? IO_ERROR : SOFTWARE);
     }
+    // The watchdog has reported the incidents of a stall.
+    if (status.get() == SOFTWARE && !(cause instanceof StallException)) {
+      node.onCrash();
+    }
     haltAfter(status.get(), cause == null ? ORDERLY_STOP_MAX : STOP_MAX);
     if (cause != null) {
       if (isRemoved) {
@@ -406,6 +419,13 @@ public final class Main {
     logs.close();
     stopped.countDown();
     return status.get();
+  }
+
+  /** Returns whether a signal like SIGTERM has begun the shutdown. The JVM has no API for this. */
+  private static boolean hasSignal() {
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.getClassName().startsWith("java.lang.Terminator"));
   }
 
   /**

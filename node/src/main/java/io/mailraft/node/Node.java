@@ -65,10 +65,13 @@ import io.mailraft.node.hook.PluginFiles;
 import io.mailraft.node.http.AdminToken;
 import io.mailraft.node.http.HttpApi;
 import io.mailraft.node.http.HttpServers;
+import io.mailraft.node.http.NodeHealth;
 import io.mailraft.node.http.SessionCalls;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.metrics.MeteredUploads;
 import io.mailraft.node.notification.NotificationSender;
+import io.mailraft.node.progress.DeliveryWork;
+import io.mailraft.node.progress.ProgressWatchdog;
 import io.mailraft.node.quota.QuotaMonitor;
 import io.mailraft.node.reply.RuleVersions;
 import io.mailraft.node.report.EnvelopeSenders;
@@ -191,6 +194,8 @@ final class Node implements AutoCloseable {
   private final TrafficService traffic;
   private final Hooks hooks;
   private final DeliveryHooks deliveryHooks;
+  private final DeliveryWork work;
+  private final ProgressWatchdog watchdog;
   private volatile long documentVersion;
   private volatile Router router;
 
@@ -263,13 +268,17 @@ final class Node implements AutoCloseable {
     QueueDeliveryAdapter adapter = new QueueDeliveryAdapter(queue, replies);
     this.suppressionList = new SuppressionList(queue::entries, clock);
     queue.entries().onChange(suppressionList);
+    this.work =
+        new DeliveryWork(
+            config.node().id(), config.node().dataDir(), queue::reportIncident, metrics);
     this.deliveryHooks =
         new DeliveryHooks(
             () -> hooks().acquire(),
             this::sources,
             zone -> router().zones().contains(zone),
             adapter,
-            this::orderAfterClaim);
+            this::orderAfterClaim,
+            work);
     this.automaticSuppression =
         new AutomaticSuppression(
             suppressionList, deliveryHooks, this::suppressionSettings, queue::entries, clock);
@@ -293,13 +302,21 @@ final class Node implements AutoCloseable {
                     secrets),
                 new EnvelopeSenders(returnPaths, forwardedSenders)),
             adapter,
-            new SigningContentConverter(signingKeys, clock, metrics),
+            new SigningContentConverter(signingKeys, work, clock, metrics),
             queue::leaseAlive,
             probes,
             zones,
             zones,
             replies,
             new RefusalAdapter(config.node().id(), this::queue),
+            metrics);
+    this.watchdog =
+        new ProgressWatchdog(
+            work,
+            Stream.concat(delivery.eventLoops().stream(), HttpServers.eventLoops().stream())
+                .toList(),
+            queue::setStalled,
+            onFatalError,
             metrics);
     this.suppressed =
         new SuppressionFilter(
@@ -582,7 +599,8 @@ final class Node implements AutoCloseable {
     delivery.dns().logDnssec();
     // Without connections to other nodes, the start does not end.
     certificateNotice().ifPresent(LOG::warn);
-    queue.start();
+    queue.start(work::reportCrash);
+    watchdog.start();
     joins.renewCertificate();
     access.start();
     clusterLog.start();
@@ -624,7 +642,7 @@ final class Node implements AutoCloseable {
             adminServices.onAdminPort(),
             token,
             metrics,
-            this::reasonToAvoid,
+            health(),
             access.security(config.http().tls()),
             routes -> registerCalls(routes, adminServices, audit));
     http = Optional.of(httpServers);
@@ -691,6 +709,20 @@ final class Node implements AutoCloseable {
             () ->
                 Optional.ofNullable(queue.cluster().drains().get(config.node().id()))
                     .map(drain -> "draining: " + drain.reason()));
+  }
+
+  private NodeHealth health() {
+    return new NodeHealth() {
+      @Override
+      public Optional<String> unready() {
+        return stall().or(Node.this::reasonToAvoid);
+      }
+
+      @Override
+      public Optional<String> stall() {
+        return watchdog.stall();
+      }
+    };
   }
 
   private void registerCalls(
@@ -856,12 +888,19 @@ final class Node implements AutoCloseable {
     delivery.clusterListeners(OwnListeners.of(config, raftAddresses(), nodes));
   }
 
+  /** Keeps the record of the work in progress, so that the next process reports a crash. */
+  void onCrash() {
+    work.onCrash();
+  }
+
   /**
    * Stops in this order: new sessions are refused; started attempts finish, and other claims are
    * returned; outcomes are reported to the shards; the leadership is transferred to another node.
    */
   @Override
   public void close() {
+    watchdog.close();
+    work.close();
     settingsWatcher.close();
     clusterLog.close();
     api.endStreams();

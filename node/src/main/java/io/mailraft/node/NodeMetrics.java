@@ -85,6 +85,10 @@ final class NodeMetrics {
             q -> openDeliveries(q, q.suspensions().present().keySet()))
         .description("open deliveries of zones that an operator has suspended")
         .register(registry);
+    Gauge.builder("mailraft.poison.deliveries", queue, Queue::heldAsPoison)
+        .description(
+            "deliveries that are held because nodes crashed or stalled during their attempts")
+        .register(registry);
     Gauge.builder("mailraft.queue.outcomes.unconfirmed", queue, Queue::unconfirmedOutcomes)
         .description("outcomes that no shard has confirmed yet")
         .register(registry);

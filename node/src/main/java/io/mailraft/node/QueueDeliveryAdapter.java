@@ -8,6 +8,7 @@ import io.mailraft.api.log.Others;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.Claim;
@@ -75,9 +76,18 @@ final class QueueDeliveryAdapter implements MessageContentReader, OutcomeSink {
               greylistedFrom(delivery.delivery()),
               others(delivery.others()),
               delivery.delivery().getZoneChanges(),
-              dsn(delivery)));
+              dsn(delivery),
+              incidents(delivery)));
     }
     return claims;
+  }
+
+  private static Claim.Incidents incidents(ClaimedDelivery delivery) {
+    StoredIncidents stored = delivery.message().getIncidents();
+    return new Claim.Incidents(
+        stored.getRound(),
+        stored.getCount(),
+        stored.getBlamedSeq() == delivery.seq() && delivery.message().getRecipients() > 1);
   }
 
   private static DsnParameters dsn(ClaimedDelivery delivery) {

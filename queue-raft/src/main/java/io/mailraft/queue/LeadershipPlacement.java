@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Task that transfers the groups that this node leads to other nodes: all of them if this node
- * drains or its disk is slow, and one shard at a time if it leads more shards than another node.
+ * drains, is stalled or has a slow disk, and one shard at a time if it leads more shards than
+ * another node.
  *
  * <p>The control group is not balanced. Its leader has little work, and each transfer interrupts
  * the group for some milliseconds.
@@ -48,6 +49,7 @@ final class LeadershipPlacement {
   private final List<LogDelay> delays = new CopyOnWriteArrayList<>();
   private List<Optional<String>> lastLeaders = List.of();
   private long leadersSinceNanos;
+  private volatile boolean isStalled;
   private volatile long pausedUntilNanos = System.nanoTime();
 
   /**
@@ -89,6 +91,10 @@ final class LeadershipPlacement {
    */
   record Transfer(int group, List<String> candidates) {}
 
+  void setStalled(boolean stalled) {
+    isStalled = stalled;
+  }
+
   /** Called once per {@link #INTERVAL}. Does not block. */
   void review() {
     boolean isSlow = false;
@@ -115,7 +121,7 @@ final class LeadershipPlacement {
       return;
     }
     ClusterState state = control.current();
-    boolean leaves = isSlow || state.drains().containsKey(self);
+    boolean leaves = isSlow || isStalled || state.drains().containsKey(self);
     boolean balances = now - leadersSinceNanos > SETTLED.toNanos();
     List<String> others = candidates(state);
     List<Transfer> transfers =
@@ -127,7 +133,9 @@ final class LeadershipPlacement {
         LOG.warn(
             "disk of this node slower than those of the other nodes, leadership is transferred");
       }
-      Thread.ofVirtual()
+      // A platform thread, because virtual threads do not run on a stalled node.
+      Thread.ofPlatform()
+          .daemon()
           .name("leadership")
           .start(new LoggedTask("leadership transfer", () -> transfer(transfers)));
     }

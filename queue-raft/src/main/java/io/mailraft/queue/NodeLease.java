@@ -48,6 +48,7 @@ final class NodeLease implements AutoCloseable {
   private final Consumer<Lease> listener;
   private final Semaphore wake = new Semaphore(0);
   private volatile boolean stopped;
+  private volatile boolean paused;
   private volatile NodeAddresses addresses;
 
   /** Addresses that the control group knows. Used only by the thread of this object. */
@@ -133,6 +134,11 @@ final class NodeLease implements AutoCloseable {
     wake.release();
   }
 
+  /** Stops or continues the renewals. Without them, the lease expires after its term. */
+  void setPaused(boolean paused) {
+    this.paused = paused;
+  }
+
   /** Completes with the first lease. */
   CompletableFuture<Lease> first() {
     return first;
@@ -149,6 +155,9 @@ final class NodeLease implements AutoCloseable {
         wake.drainPermits();
         if (stopped) {
           return;
+        }
+        if (paused) {
+          continue;
         }
         try {
           if (held.isEmpty()

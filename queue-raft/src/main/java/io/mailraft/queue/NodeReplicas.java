@@ -718,6 +718,11 @@ final class NodeReplicas implements AutoCloseable {
     host.transferLeadership(timeout, control.current().drains().keySet());
   }
 
+  /** See {@link Queue#setStalled}. */
+  void setStalled(boolean stalled) {
+    placement.setStalled(stalled);
+  }
+
   /** See {@link ReplicaHealth#onGroup}. */
   void onGroup(Consumer<String> listener) {
     synchronized (localGroups) {

@@ -7,10 +7,13 @@ import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.Incident;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.Outcome;
+import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.HostPort;
@@ -307,6 +310,15 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * @throws IOException if the Raft port cannot be used
    */
   public void start() throws IOException {
+    start(() -> {});
+  }
+
+  /**
+   * Starts like {@link #start()}.
+   *
+   * @param beforeJoin can report incidents, which are then counted before claims return
+   */
+  public void start(Runnable beforeJoin) throws IOException {
     assignments.start();
     traffic.start();
     replicas.every(Duration.ofSeconds(1), confirmation::review);
@@ -331,7 +343,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
           }
         });
     replicas.followShards(shard -> serve(shard).start());
-    Thread.ofVirtual().name("join").start(() -> join(left.isEmpty()));
+    beforeJoin.run();
+    Thread.ofVirtual().name("join").start(this::join);
   }
 
   /**
@@ -340,10 +353,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * delivered again (I6). The wait ends after one lease term, because the old lease has then
    * expired anyway.
    */
-  private void join(boolean clean) {
+  private void join() {
     long deadline = System.nanoTime() + settings.cluster().leaseTerm().toNanos();
     try {
-      while (!clean && journal.openCount() > 0 && System.nanoTime() - deadline < 0) {
+      while (journal.openCount() > 0 && System.nanoTime() - deadline < 0) {
         TimeUnit.MILLISECONDS.sleep(10); // Polling is enough for a single wait at startup.
       }
     } catch (InterruptedException e) {
@@ -492,6 +505,48 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     int shard = MessageId.of(outcome.getId()).shard();
     Outcome stored = StoredTexts.shortened(outcome, StoredTexts.OUTCOME_CHARS_MAX);
     reporters.get(shard).report(node, epoch, claimReceivers.withClaim(shard, stored, epoch));
+  }
+
+  /**
+   * Reports that this node crashed or stalled while it worked on a delivery. The report takes the
+   * path of outcomes, so it survives this process and precedes later outcomes. Does not block.
+   */
+  public void reportIncident(DeliveryId delivery, Incident incident) {
+    int shard = delivery.message().shard();
+    if (shard < reporters.size()) {
+      Outcome outcome =
+          Outcome.newBuilder()
+              .setId(delivery.message().toByteString())
+              .setSeq(delivery.seq())
+              .setKind(OutcomeKind.RETURNED)
+              .setIncident(incident)
+              .build();
+      reporters.get(shard).report(0, 0, outcome); // No lease has these numbers.
+    }
+  }
+
+  /** Returns the incidents of a message, which has none after its end. */
+  public StoredIncidents incidents(MessageId id) {
+    return replicas
+        .shards()
+        .get(id.shard())
+        .message(id)
+        .map(StoredMessage::getIncidents)
+        .orElse(StoredIncidents.getDefaultInstance());
+  }
+
+  /** Returns the number of deliveries that are held as poison, in the replicas of this node. */
+  public int heldAsPoison() {
+    return replicas.shards().stream().mapToInt(Shard::heldAsPoison).sum();
+  }
+
+  /**
+   * Sets whether this node is stalled. A stalled node does not renew its lease, and transfers the
+   * groups that it leads. Does not block.
+   */
+  public void setStalled(boolean stalled) {
+    lease.setPaused(stalled);
+    replicas.setStalled(stalled);
   }
 
   /** Completes when all outcomes reported so far would survive a crash of this process (I6). */

@@ -97,8 +97,12 @@ final class ReplicaCheck {
                               != 0)
                   .map(
                       zone ->
-                          "%d queued, %d claimed, %d deferred"
-                              .formatted(zone.getQueued(), zone.getClaimed(), zone.getDeferred()))
+                          "%d queued, %d claimed, %d deferred, %d held"
+                              .formatted(
+                                  zone.getQueued(),
+                                  zone.getClaimed(),
+                                  zone.getDeferred(),
+                                  zone.getHeld()))
                   .toList());
       return zones.isEmpty() ? Optional.empty() : Optional.of(node.id() + " has " + zones);
     } catch (UnreachableException e) {

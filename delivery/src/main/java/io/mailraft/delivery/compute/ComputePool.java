@@ -106,4 +106,9 @@ public final class ComputePool {
   public long completed() {
     return threads.getCompletedTaskCount();
   }
+
+  /** Returns whether computations wait for a thread. */
+  public boolean hasWaiting() {
+    return !threads.getQueue().isEmpty();
+  }
 }

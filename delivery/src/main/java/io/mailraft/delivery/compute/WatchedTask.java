@@ -7,6 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Task for a pool of platform threads, whose CPU time the waiting thread can measure.
@@ -81,10 +82,11 @@ public final class WatchedTask<T> extends FutureTask<T> {
    * @param name what the task does, for the message of the exception
    * @throws RunawayException if the task continues to compute; the pool has another thread then
    */
-  public void checkStopped(ThreadPoolExecutor pool, String name) throws InterruptedException {
+  public void checkStopped(ThreadPoolExecutor pool, String name) {
     Duration before = cpuTime();
     while (isRunning()) {
-      Thread.sleep(SAMPLE_INTERVAL); // The CPU time of a thread can only be polled.
+      LockSupport.parkNanos(
+          SAMPLE_INTERVAL.toNanos()); // The CPU time of a thread can only be polled.
       Duration used = cpuTime();
       if (used.compareTo(CANCELLED_CPU_MAX) >= 0) {
         throw giveUp(pool, name + " continued to compute after its timeout");

@@ -11,6 +11,7 @@ import io.mailraft.api.log.Attempt;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.queue.ListedDelivery;
 import io.mailraft.queue.MessageEvent;
 import io.mailraft.queue.MessageHistory;
@@ -25,6 +26,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.queue.shard.IncidentTable;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -114,6 +116,7 @@ final class WhyRpc {
     }
     await(explanations);
     Map<Integer, Attempt> attempts = lastAttempts(id);
+    StoredIncidents incidents = queue.incidents(id);
     explanations.forEach(
         explanation ->
             response.addDeliveries(
@@ -121,8 +124,37 @@ final class WhyRpc {
                         explanation.row(),
                         attempts.getOrDefault(
                             explanation.row().seq(), Attempt.getDefaultInstance()))
-                    .addAllReasons(reasons(explanation))));
+                    .addAllReasons(reasons(explanation))
+                    .addAllReasons(incidents(explanation.row(), incidents))));
     return response.setMore(rows.size() > DELIVERIES_MAX).build();
+  }
+
+  /** Returns what the crashes and stalls of a message mean for one of its deliveries. */
+  private static List<WaitReason> incidents(ListedDelivery row, StoredIncidents incidents) {
+    DeliveryState state = row.delivery().getState();
+    if (state == DeliveryState.HELD && incidents.getCount() >= IncidentTable.HELD_FROM) {
+      return List.of(
+          reason(
+              "",
+              "poison",
+              "see the log of that node; \"mailraft message release "
+                  + row.id()
+                  + "\" tries the message again"));
+    }
+    if (incidents.getCount() == 0
+        || (state != DeliveryState.QUEUED && state != DeliveryState.DELIVERY_DEFERRED)) {
+      return List.of();
+    }
+    return List.of(
+        reason(
+            "",
+            "suspect",
+            "%s (incident %d); a message is attempted alone after %d incidents, and held after %d"
+                .formatted(
+                    incidents.getText(),
+                    incidents.getCount(),
+                    IncidentTable.SUSPECT_FROM,
+                    IncidentTable.HELD_FROM)));
   }
 
   /** Returns the last transaction of each delivery, by its number. */

@@ -2,6 +2,7 @@ package io.mailraft.node.hook;
 
 import io.mailraft.config.HookLimits.OnError;
 import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.delivery.compute.RunawayException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
@@ -97,6 +98,11 @@ final class BoundHook implements AutoCloseable {
         throw HookException.unavailable();
       }
       return Optional.empty();
+    } catch (RunawayException e) {
+      Optional.ofNullable(failures.get(HookFailedException.Kind.TIMEOUT))
+          .ifPresent(timer -> timer.record(System.nanoTime() - start, TimeUnit.NANOSECONDS));
+      LOG.error("call of a hook given up hook={}", name, e);
+      throw e;
     }
   }
 

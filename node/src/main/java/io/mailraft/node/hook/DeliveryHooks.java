@@ -5,6 +5,8 @@ import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
+import io.mailraft.node.progress.DeliveryWork;
+import io.mailraft.node.progress.IncidentException;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryOutcome;
 import io.mailraft.plugin.DeliveryOutcome.Result;
@@ -43,6 +45,7 @@ public final class DeliveryHooks implements OutcomeSink {
   private final Predicate<String> isZone;
   private final OutcomeSink outcomes;
   private final Orders orders;
+  private final DeliveryWork work;
   private final Semaphore waitingOutcomes = new Semaphore(OUTCOMES_MAX);
 
   /** Orders for claimed deliveries. */
@@ -67,12 +70,14 @@ public final class DeliveryHooks implements OutcomeSink {
       Function<String, List<String>> sources,
       Predicate<String> isZone,
       OutcomeSink outcomes,
-      Orders orders) {
+      Orders orders,
+      DeliveryWork work) {
     this.hooks = hooks;
     this.sources = sources;
     this.isZone = isZone;
     this.outcomes = outcomes;
     this.orders = orders;
+    this.work = work;
   }
 
   /**
@@ -95,8 +100,12 @@ public final class DeliveryHooks implements OutcomeSink {
   private void decide(Claim claim, Consumer<List<Claim>> engine) {
     try (HookChain chain = hooks.get()) {
       AttemptView.State state =
-          chain.attempt(
-              new AttemptView.State(claim, sources.apply(claim.zone()), Decision.CONTINUE, ""));
+          work.attemptHooks(
+              claim,
+              () ->
+                  chain.attempt(
+                      new AttemptView.State(
+                          claim, sources.apply(claim.zone()), Decision.CONTINUE, "")));
       String by = "by hook " + state.hook();
       switch (state.decision()) {
         case Decision.Continue _ -> engine.accept(List.of(state.claim()));
@@ -136,7 +145,9 @@ public final class DeliveryHooks implements OutcomeSink {
       }
     } catch (HookException e) {
       defer(claim, "451 4.3.0 A hook is unavailable on this node", RETRY);
-    } catch (QueueException | RuntimeException e) {
+    } catch (IncidentException e) {
+      report(new Outcome.Returned(claim, "451 4.3.0 Attempt given up: " + e.getMessage()));
+    } catch (QueueException | InterruptedException | RuntimeException e) {
       LOG.error("attempt deferred after an error id={}", claim.messageId(), e);
       defer(claim, "451 4.3.0 Internal error", RETRY);
     }
@@ -189,7 +200,14 @@ public final class DeliveryHooks implements OutcomeSink {
         .start(
             () -> {
               try (HookChain chain = hooks.get()) {
-                chain.outcome(converted(outcome));
+                // If a hook ends the process, the outcome must survive, or the mail is sent again.
+                outcomes.written().join();
+                work.outcomeHooks(outcome.claim(), () -> chain.outcome(converted(outcome)));
+              } catch (IncidentException e) {
+                LOG.warn(
+                    "outcome not passed to all hooks id={} reason=\"{}\"",
+                    outcome.claim().messageId(),
+                    e.getMessage());
               } finally {
                 waitingOutcomes.release();
               }

@@ -36,9 +36,6 @@ import org.slf4j.LoggerFactory;
 public final class HookChain implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HookChain.class);
 
-  /** Name of the threads for events without a listener. */
-  private static final String DELIVERY = "delivery";
-
   /** Longest time for which the stop of a node waits for its hooks. */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
@@ -267,7 +264,7 @@ public final class HookChain implements AutoCloseable {
           entry
               .bound()
               .call(
-                  DELIVERY,
+                  HookRunner.DELIVERY,
                   () -> view.state(notNull(entry.hook().attempt(view)), entry.bound().name()))
               .orElse(state);
       if (state.decision() instanceof Decision.Refuse) {
@@ -285,7 +282,7 @@ public final class HookChain implements AutoCloseable {
             entry
                 .bound()
                 .call(
-                    DELIVERY,
+                    HookRunner.DELIVERY,
                     () -> {
                       entry.hook().outcome(result);
                       return true;

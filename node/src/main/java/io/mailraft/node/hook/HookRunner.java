@@ -1,12 +1,13 @@
 package io.mailraft.node.hook;
 
 import io.mailraft.config.HookLimits;
+import io.mailraft.delivery.compute.RunawayException;
+import io.mailraft.delivery.compute.WatchedTask;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
@@ -27,6 +28,10 @@ final class HookRunner implements AutoCloseable {
 
   private static final Duration IDLE_THREAD_TIME = Duration.ofSeconds(30);
 
+  /** Name of the threads for events without a listener. No listener can have it. */
+  static final String DELIVERY = "(delivery)";
+
+  private final String name;
   private final long timeoutNanos;
   private final Function<String, ThreadPoolExecutor> factory;
   private final Map<String, ThreadPoolExecutor> threads = new ConcurrentHashMap<>();
@@ -37,6 +42,7 @@ final class HookRunner implements AutoCloseable {
    * @param classes context class loader of the threads
    */
   HookRunner(String name, HookLimits limits, ClassLoader classes) {
+    this.name = name;
     this.timeoutNanos = limits.timeout().toNanos();
     this.factory = listener -> pool(name + "-" + listener, limits.maxCalls(), classes);
   }
@@ -68,9 +74,11 @@ final class HookRunner implements AutoCloseable {
    *
    * @param listener name of the listener that the call is for
    * @throws HookFailedException if the call fails, or has no result in time
+   * @throws RunawayException if a call for {@link #DELIVERY} continues to compute after its
+   *     timeout; its thread is replaced
    */
   <T> T call(String listener, Callable<T> call) throws HookFailedException {
-    FutureTask<T> task = new FutureTask<>(call);
+    WatchedTask<T> task = new WatchedTask<>(call);
     ThreadPoolExecutor pool = threads.computeIfAbsent(listener, factory);
     try {
       if (closed) {
@@ -87,6 +95,9 @@ final class HookRunner implements AutoCloseable {
       task.cancel(true);
       // A task that has not started stays in the queue otherwise.
       boolean waited = pool.remove(task);
+      if (listener.equals(DELIVERY)) {
+        task.checkStopped(pool, "hook " + name); // No client waits for the answer.
+      }
       throw new HookFailedException(
           waited ? HookFailedException.Kind.BUSY : HookFailedException.Kind.TIMEOUT,
           (waited ? "all calls in use for " : "no result after ")

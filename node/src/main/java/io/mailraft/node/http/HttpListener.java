@@ -88,13 +88,11 @@ final class HttpListener {
   /**
    * Builds the server without starting it.
    *
-   * @param unready returns why the node cannot accept mail; empty if it can
+   * @param health state of the node for health checks
    * @param routes adds further calls
    */
   Server server(
-      PrometheusMeterRegistry metrics,
-      Supplier<Optional<String>> unready,
-      Consumer<ServerBuilder> routes) {
+      PrometheusMeterRegistry metrics, NodeHealth health, Consumer<ServerBuilder> routes) {
     ServerBuilder server =
         Server.builder()
             .meterRegistry(new CompositeMeterRegistry())
@@ -118,8 +116,8 @@ final class HttpListener {
     bind(server);
     guard(server);
     server
-        .service(ALIVE, (context, request) -> HttpServers.text(HttpStatus.OK, "alive"))
-        .service(READY, (context, request) -> respondAsync(context, () -> readiness(unready.get())))
+        .service(ALIVE, (context, request) -> liveness(health.stall()))
+        .service(READY, (context, request) -> readiness(context, health))
         .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS));
     if (!metricsOnly) {
       new ConsoleFiles().register(server);
@@ -190,6 +188,21 @@ final class HttpListener {
             context.path(),
             HttpStatus.FORBIDDEN,
             "address " + context.clientAddress().getHostAddress() + " is not in http.allow");
+  }
+
+  private HttpResponse liveness(Optional<String> stall) {
+    return stall
+        .map(reason -> accountsOnly ? "stalled" : "stalled: " + reason)
+        .map(reason -> HttpServers.text(HttpStatus.SERVICE_UNAVAILABLE, reason))
+        .orElseGet(() -> HttpServers.text(HttpStatus.OK, "alive"));
+  }
+
+  /** A stalled node answers on the event loop, because its other threads may not run. */
+  private HttpResponse readiness(ServiceRequestContext context, NodeHealth health) {
+    Optional<String> stall = health.stall();
+    return stall.isPresent()
+        ? liveness(stall)
+        : respondAsync(context, () -> readiness(health.unready()));
   }
 
   private HttpResponse readiness(Optional<String> unready) {

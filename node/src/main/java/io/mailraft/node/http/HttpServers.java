@@ -1,5 +1,6 @@
 package io.mailraft.node.http;
 
+import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
@@ -14,15 +15,16 @@ import io.mailraft.config.MetricsConfig;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** The HTTP listener, the admin listener and the listener for metrics of a node. */
 public final class HttpServers implements AutoCloseable {
@@ -44,7 +46,7 @@ public final class HttpServers implements AutoCloseable {
    * Binds both listeners.
    *
    * @param token token that clients of the admin listener must send
-   * @param unready returns why the node cannot accept mail; empty if it can
+   * @param health state of the node for health checks
    * @param security authentication and TLS of the HTTP listener
    * @param routes adds further calls to the HTTP listener
    * @throws IOException if an address cannot be bound; the message names it
@@ -57,16 +59,16 @@ public final class HttpServers implements AutoCloseable {
       List<ServerServiceDefinition> adminServices,
       AdminToken token,
       PrometheusMeterRegistry metrics,
-      Supplier<Optional<String>> unready,
+      NodeHealth health,
       ListenerSecurity security,
       Consumer<ServerBuilder> routes)
       throws IOException {
     HttpListener listener = new HttpListener(httpConfig, security);
     requireRestricted("HTTP", httpConfig.listen(), listener.isRestricted());
     requireRestricted("admin", adminConfig.listen(), false);
-    this.http = listener.server(metrics, unready, routes);
-    this.metricsServers = config -> new HttpListener(config).server(metrics, unready, _ -> {});
-    this.admin = AdminListener.server(adminConfig, adminServices, token, unready);
+    this.http = listener.server(metrics, health, routes);
+    this.metricsServers = config -> new HttpListener(config).server(metrics, health, _ -> {});
+    this.admin = AdminListener.server(adminConfig, adminServices, token, health::unready);
     try {
       start(http, httpConfig.listen(), "http.listen");
       start(admin, adminConfig.listen(), "admin.listen");
@@ -113,6 +115,13 @@ public final class HttpServers implements AutoCloseable {
   static ScheduledExecutorService blockingExecutor(String name) {
     return Executors.newScheduledThreadPool(
         BLOCKING_THREADS_MAX, Thread.ofVirtual().name(name, 0).factory());
+  }
+
+  /** Returns the event loops of all listeners, for checks that they run. */
+  public static List<Executor> eventLoops() {
+    List<Executor> all = new ArrayList<>();
+    CommonPools.workerGroup().forEach(all::add);
+    return all;
   }
 
   /** Returns a response with one line of plain text. */

@@ -69,7 +69,7 @@ class HttpServersTest {
         List.of(service.bindService()),
         TOKEN,
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
-        unready,
+        unready::get,
         ListenerSecurity.NONE,
         routes -> {});
   }

@@ -430,6 +430,38 @@ final class DeliveryTable {
     return row.getState() == DeliveryState.DELIVERY_DEFERRED && row.getAttempts() > 0;
   }
 
+  /** Adds an incident to the timeline of a delivery, unless the delivery has ended. */
+  void suspected(DeliveryId delivery, String text, Batch batch) {
+    Optional<StoredDelivery> row = find(delivery, batch).filter(found -> isOpen(found.getState()));
+    if (row.isPresent()) {
+      StoredEvent.Builder event = StoredEvent.newBuilder().setReply(text);
+      int count = addEvent(delivery, row.get(), EventKind.EVENT_INCIDENT, event, batch);
+      batch.put(
+          ShardKeys.DELIVERY,
+          ShardKeys.delivery(delivery),
+          row.get().toBuilder().setEvents(count).build().toByteArray());
+    }
+  }
+
+  /** Applies an order to hold a delivery. Returns false unless it is queued or deferred. */
+  boolean hold(DeliveryId delivery, OrderDeliveries order, AppliedPosition at, Batch batch) {
+    boolean held = hold(delivery, order.getReason(), at, batch);
+    if (held && order.getPoison()) {
+      batch.put(ShardKeys.HISTORY, ShardKeys.poison(delivery), ShardKeys.NONE);
+    }
+    return held;
+  }
+
+  /** Removes the mark of a delivery that is held as poison. Returns false if there is none. */
+  private static boolean unmarkPoison(DeliveryId delivery, StoredDelivery row, Batch batch) {
+    byte[] key = ShardKeys.poison(delivery);
+    boolean marked = row.getState() == DeliveryState.HELD && batch.contains(ShardKeys.HISTORY, key);
+    if (marked) {
+      batch.delete(ShardKeys.HISTORY, key);
+    }
+    return marked;
+  }
+
   /** Holds a queued or deferred delivery. Returns false in any other state. */
   boolean hold(DeliveryId delivery, String reason, AppliedPosition at, Batch batch) {
     Optional<StoredDelivery> row = findWaiting(delivery, batch);
@@ -462,6 +494,9 @@ final class DeliveryTable {
       return false;
     }
     removeWaiting(delivery, row.get(), batch);
+    if (unmarkPoison(delivery, row.get(), batch)) {
+      IncidentTable.forgive(delivery.message(), batch);
+    }
     StoredEvent.Builder event = StoredEvent.newBuilder().setReply(reason);
     int events = addEvent(delivery, row.get(), EventKind.EVENT_RESUMED, event, batch);
     if (row.get().getState() == DeliveryState.HELD
@@ -582,6 +617,7 @@ final class DeliveryTable {
     if (before.getState() != DeliveryState.HELD) {
       trackAge(delivery, before, -1);
     }
+    var _ = unmarkPoison(delivery, before, batch);
     int number = before.getAttempts() + attempts;
     event.setKind(TimelineTable.kind(end)).setZone(before.getZone()).setNumber(attempts * number);
     byte[] key = ShardKeys.delivery(delivery);

@@ -131,6 +131,10 @@ final class RecordValidator {
               + StoredTexts.OUTCOME_CHARS_MAX
               + " characters");
     }
+    if (outcome.hasIncident()
+        && (outcome.getSeq() < 1 || outcome.getIncident().getText().length() > REASON_MAX)) {
+      throw new IllegalArgumentException("invalid delivery number or too long text of an incident");
+    }
     if (outcome.getDelayMillis() < 0) {
       throw new IllegalArgumentException(
           "negative retry delay of an outcome: " + outcome.getDelayMillis() + " ms");

@@ -321,6 +321,11 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     return MessageTable.hasRows(group().view());
   }
 
+  /** Returns the number of deliveries that are held as poison; 0 if this node has no replica. */
+  public int heldAsPoison() {
+    return group().isRemote() ? 0 : IncidentTable.held(group().view());
+  }
+
   /** Returns an open message, according to this replica; empty after the message ended. */
   public Optional<StoredMessage> message(MessageId id) {
     return MessageTable.find(id, group().view());

@@ -46,6 +46,7 @@ import java.util.List;
  * history   6, millis, id               -                  later checks of single messages
  * history   7, millis, id               -                  messages with a time at which their open
  *                                                          deliveries expire
+ * history   9, id, seq                  -                  deliveries that are held as poison
  * counter   zone 0 domain               StoredCounter      open deliveries by state
  * fence     node number                 StoredFence        lease epochs
  * key       hash                        stem, fingerprint  idempotency keys
@@ -94,6 +95,9 @@ final class ShardKeys {
   private static final byte ORDER = 8;
   static final byte[] ORDERS_FIRST = {ORDER};
   static final byte[] ORDERS_END = {ORDER + 1};
+  private static final byte POISON = 9;
+  static final byte[] POISON_FIRST = {POISON};
+  static final byte[] POISON_END = {POISON + 1};
 
   private static final int ID = MessageId.BYTES;
   private static final int NOTIFICATION_BYTES = 1 + Long.BYTES + ID + 1 + Integer.BYTES;
@@ -297,6 +301,11 @@ final class ShardKeys {
   /** Returns the key of the order that applies at the end of a claim. */
   static byte[] order(DeliveryId delivery) {
     return putDelivery(ByteBuffer.allocate(1 + ID + Integer.BYTES).put(ORDER), delivery).array();
+  }
+
+  /** Returns the key that marks a delivery as held because of incidents. */
+  static byte[] poison(DeliveryId delivery) {
+    return putDelivery(ByteBuffer.allocate(1 + ID + Integer.BYTES).put(POISON), delivery).array();
   }
 
   static byte[] keyAge(long millis, ByteString hash) {

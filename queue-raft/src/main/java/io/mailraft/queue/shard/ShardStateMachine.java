@@ -75,6 +75,7 @@ final class ShardStateMachine implements ReplicatedState {
   private final ExpiryClock expiryClock = new ExpiryClock();
   private final DeliveryTable deliveries;
   private final MessageTable messages;
+  private final IncidentTable incidents;
   private final TrafficRecorder traffic;
   private final Map<Integer, Fence> fences = new HashMap<>();
   private volatile Optional<ShardEvents> listener = Optional.empty();
@@ -97,6 +98,7 @@ final class ShardStateMachine implements ReplicatedState {
    */
   ShardStateMachine(int shard, TrafficHistory traffic) {
     this.deliveries = new DeliveryTable(counters, timelines, new OldestDeliveryTracker(shard));
+    this.incidents = new IncidentTable(deliveries);
     this.traffic = traffic.recorder(shard);
     this.messages = new MessageTable(shard, deliveries, timelines, this.traffic);
   }
@@ -497,7 +499,9 @@ final class ShardStateMachine implements ReplicatedState {
     int accepted = 0;
     for (Outcome outcome : record.getOutcomesList()) {
       DeliveryId delivery = new DeliveryId(MessageId.of(outcome.getId()), outcome.getSeq());
-      if (isOwner(delivery, record.getNode(), record.getEpoch(), outcome.getClaim())) {
+      if (outcome.hasIncident()) {
+        accepted += incidents.add(delivery, outcome.getIncident(), at, batch) ? 1 : 0;
+      } else if (isOwner(delivery, record.getNode(), record.getEpoch(), outcome.getClaim())) {
         accepted++;
         Optional<OrderDeliveries> order = deliveries.orderAfterClaim(delivery);
         outcome(delivery, outcome, record.getNode(), at, batch);
@@ -675,7 +679,7 @@ final class ShardStateMachine implements ReplicatedState {
   private boolean order(
       DeliveryId delivery, OrderDeliveries record, AppliedPosition at, Batch batch) {
     return switch (record.getKind()) {
-      case HOLD -> deliveries.hold(delivery, record.getReason(), at, batch);
+      case HOLD -> deliveries.hold(delivery, record, at, batch);
       case RESUME -> deliveries.resume(delivery, record.getReason(), at.stampMillis(), batch);
       case RETRY -> deliveries.retry(delivery, record.getReason(), at.stampMillis(), batch);
       case MOVE -> deliveries.move(delivery, record.getZone(), record.getReason(), batch);

@@ -148,6 +148,7 @@ final class TimelineInvariants {
   private static boolean isReport(StoredEvent event) {
     return event.getKind() == EventKind.EVENT_BOUNCE_REPORTED
         || event.getKind() == EventKind.EVENT_COMPLAINED
+        || event.getKind() == EventKind.EVENT_INCIDENT
         || event.getKind() == EventKind.EVENT_REPORT_RECEIVED;
   }
 
@@ -165,6 +166,7 @@ final class TimelineInvariants {
           EVENT_BOUNCE_REPORTED,
           EVENT_COMPLAINED,
           EVENT_REPORT_RECEIVED,
+          EVENT_INCIDENT,
           EVENT_KIND_UNSPECIFIED,
           UNRECOGNIZED ->
           false;

@@ -18,6 +18,7 @@ const TITLES = {
   complained: () => "Marked as spam by the recipient",
   "bounce-reported": () => "Bounce reported after the delivery",
   "report-received": () => "Report received",
+  incident: () => "A node crashed or stalled during the attempt",
 };
 
 /** Fields that the first line does not show, with their labels. */
