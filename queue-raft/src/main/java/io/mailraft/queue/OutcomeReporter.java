@@ -174,7 +174,9 @@ final class OutcomeReporter implements AutoCloseable {
         }
       };
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof QueueException refused && refused.reason() == Reason.INVALID) {
+      // An incident that older nodes do not support must not block the outcomes after it.
+      if (e.getCause() instanceof QueueException refused
+          && (refused.reason() == Reason.INVALID || refused.reason() == Reason.OLDER_NODE)) {
         if (batch.size() == 1) {
           LOG.error("outcome dropped, its claim ends with the lease outcome={}", record, refused);
         }

@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
@@ -18,6 +19,8 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.queue.MessageId;
+import io.mailraft.queue.raft.Formats;
+import io.mailraft.queue.raft.NewerFormatException;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.FormatLevel;
@@ -96,7 +99,8 @@ class IncidentTableTest {
     fence(epoch, true);
     apply(
         Record.newBuilder()
-            .setClaim(ClaimDeliveries.newBuilder().setNode(1).setEpoch(epoch).addDeliveries(ref(1))));
+            .setClaim(
+                ClaimDeliveries.newBuilder().setNode(1).setEpoch(epoch).addDeliveries(ref(1))));
   }
 
   private void order(OrderKind kind, int seq) {
@@ -185,5 +189,12 @@ class IncidentTableTest {
 
     assertThat(count()).isZero();
     assertThat(held()).isEmpty();
+  }
+
+  /** After a crash, a replica has level 0 until it has applied its log again. */
+  @Test
+  void i13_a_report_waits_for_its_format_level_instead_of_losing_the_incident() {
+    assertThatThrownBy(() -> Formats.reduce(incident(1, 0).build(), 0))
+        .isInstanceOf(NewerFormatException.class);
   }
 }
