@@ -26,6 +26,15 @@ public final class DomainName {
   }
 
   /**
+   * Returns whether the canonical form replaces characters of a domain, except for the case of
+   * ASCII letters and the encoding as A-labels. Examples are full-width letters and the Kelvin
+   * sign.
+   */
+  public static boolean isVariant(String text) {
+    return !Idna.map(text).equals(AsciiCase.lower(text)) || text.indexOf('\u3002') >= 0;
+  }
+
+  /**
    * Returns whether the text is canonical already, as nearly every domain is. This check avoids
    * splitting the name into labels.
    */

@@ -58,7 +58,8 @@ final class Idna {
     return Optional.of(ascii ? new String(mapped, 0, mapped.length) : PREFIX + punycode(mapped));
   }
 
-  private static String map(String label) {
+  /** Returns the text after the mapping of UTS #46. */
+  static String map(String label) {
     StringBuilder lower = new StringBuilder();
     Normalizer.normalize(label, Form.NFKC)
         .codePoints()

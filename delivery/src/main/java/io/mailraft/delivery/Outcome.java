@@ -40,15 +40,32 @@ public sealed interface Outcome {
       Optional<String> nextZone)
       implements Outcome {}
 
-  /** The attempt failed permanently. */
+  /**
+   * The attempt failed permanently.
+   *
+   * @param addressUnknown whether a host has said that exactly this recipient does not exist
+   */
   record Bounced(
       Claim claim,
       String reply,
       String source,
       String host,
       Optional<AttemptDetails> details,
-      ReplyCategory category)
-      implements Outcome {}
+      ReplyCategory category,
+      boolean addressUnknown)
+      implements Outcome {
+
+    /** Creates an outcome that says nothing about the recipient's address. */
+    public Bounced(
+        Claim claim,
+        String reply,
+        String source,
+        String host,
+        Optional<AttemptDetails> details,
+        ReplyCategory category) {
+      this(claim, reply, source, host, details, category, false);
+    }
+  }
 
   /** The attempt failed temporarily, and the message is too old for another one. */
   record Expired(

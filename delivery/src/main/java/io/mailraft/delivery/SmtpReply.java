@@ -1,9 +1,6 @@
 package io.mailraft.delivery;
 
-import com.google.re2j.Matcher;
-import com.google.re2j.Pattern;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -11,11 +8,16 @@ import java.util.Optional;
  *
  * @param code three digits
  * @param lines text of each line, without code and separator; at least one
+ * @param context what the reply answers
  */
-public record SmtpReply(int code, List<String> lines) {
+public record SmtpReply(int code, List<String> lines, ReplyContext context) {
   private static final int TEXT_CHARS_MAX = 1000;
+  private static final int CODE_CHARS = 3;
 
-  private static final Pattern CODE = Pattern.compile("^([2-5]\\d\\d)(?:[ -]|$)");
+  /** Creates a reply that answers no command of a transaction. */
+  public SmtpReply(int code, List<String> lines) {
+    this(code, lines, ReplyContext.NONE);
+  }
 
   /** Creates a reply for a reason of this node. */
   public static SmtpReply of(int code, String enhanced, String text) {
@@ -38,13 +40,31 @@ public record SmtpReply(int code, List<String> lines) {
 
   /** Reads a reply like {@link #parse}; empty if the text is invalid. */
   public static Optional<SmtpReply> find(String text) {
-    Matcher first = CODE.matcher(text.strip());
-    if (!first.lookingAt()) {
+    List<String> lines = text.strip().lines().map(String::strip).toList();
+    if (lines.isEmpty() || !beginsWithCode(lines.getFirst())) {
       return Optional.empty();
     }
-    List<String> lines =
-        text.strip().lines().map(line -> CODE.matcher(line.strip()).replaceFirst("")).toList();
-    return Optional.of(new SmtpReply(Integer.parseInt(first.group(1)), lines));
+    return Optional.of(
+        new SmtpReply(
+            Integer.parseInt(lines.getFirst(), 0, CODE_CHARS, 10),
+            lines.stream().map(SmtpReply::withoutCode).toList()));
+  }
+
+  private static boolean beginsWithCode(String line) {
+    return line.length() >= CODE_CHARS
+        && line.charAt(0) >= '2'
+        && line.charAt(0) <= '5'
+        && line.chars().limit(CODE_CHARS).allMatch(c -> c >= '0' && c <= '9')
+        && (line.length() == CODE_CHARS || " -".indexOf(line.charAt(CODE_CHARS)) >= 0);
+  }
+
+  private static String withoutCode(String line) {
+    return beginsWithCode(line) ? line.substring(Math.min(line.length(), CODE_CHARS + 1)) : line;
+  }
+
+  /** Returns the same reply as the answer to a command. */
+  public SmtpReply in(ReplyContext answered) {
+    return new SmtpReply(code, lines, answered);
   }
 
   public boolean positive() {
@@ -68,19 +88,9 @@ public record SmtpReply(int code, List<String> lines) {
     return code / 100 == 4 && !lines.getFirst().startsWith("4.1.");
   }
 
-  /** Returns whether the text contains an address as a whole. */
-  public boolean mentions(String address) {
-    String text = text().toLowerCase(Locale.ROOT);
-    int at = address.isEmpty() ? -1 : text.indexOf(address.toLowerCase(Locale.ROOT));
-    int end = at + address.length();
-    return at >= 0
-        && (at == 0 || !Character.isLetterOrDigit(text.charAt(at - 1)))
-        && (end == text.length() || !Character.isLetterOrDigit(text.charAt(end)));
-  }
-
   /** Returns the reply with a 4yz code instead of a 5yz code. */
   public SmtpReply temporary() {
-    return permanent() ? new SmtpReply(code - 100, lines) : this;
+    return permanent() ? new SmtpReply(code - 100, lines, context) : this;
   }
 
   /** Returns code and text in one line of printable ASCII, at most 1 KB. */

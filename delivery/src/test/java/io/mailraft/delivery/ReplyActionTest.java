@@ -111,7 +111,8 @@ class ReplyActionTest {
     try (SmtpSink sink = sink(refusesA(SessionStage.DOT, "550 5.7.1 Not today"));
         Rig rig = Rig.to(sink.port()).pool(A + "*1000", B).start()) {
       use(rig, "{ match: not today, action: pause_source }");
-      assertThat(rig.deliverOne()).isInstanceOf(Outcome.Delivered.class);
+      assertThat(rig.deliver(rig.message("a@to.example", "b@to.example", "c@to.example")))
+          .allMatch(Outcome.Delivered.class::isInstance);
       assertThat(rig.engine.sites("default"))
           .filteredOn(site -> site.phase() instanceof SiteStatus.Blocklisted)
           .extracting(SiteStatus::source)

@@ -258,7 +258,14 @@ final class QueueDeliveryAdapter implements MessageContentReader, OutcomeSink {
               .setHost(host)
               .setNextZone(nextZone.orElse(""))
               .setDelayMillis(delay.toMillis());
-      case Outcome.Bounced(Claim _, String _, String source, String host, var _, var category) ->
+      case Outcome.Bounced(
+              Claim _,
+              String _,
+              String source,
+              String host,
+              var _,
+              var category,
+              var _) ->
           report
               .setKind(OutcomeKind.BOUNCED)
               .setCategory(ReplyCategories.stored(category))

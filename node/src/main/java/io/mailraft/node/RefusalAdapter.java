@@ -50,6 +50,7 @@ final class RefusalAdapter implements RefusalListener {
               refusal.site(),
               refusal.source().equals(DefaultSources.ANY) ? unnamedSource(self) : refusal.source(),
               refusal.reply().text(),
+              refusal.mailbox(),
               traffic);
     }
   }

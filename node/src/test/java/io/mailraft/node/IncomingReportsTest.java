@@ -37,6 +37,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Bounces and complaints that reach a node by SMTP after the message was delivered. */
 @Tag("slow")
@@ -115,14 +117,21 @@ class IncomingReportsTest {
 
   /** Sends a message and returns its id after all recipients have it. */
   private String deliver(String... recipients) throws Exception {
-    int before = sent.size();
+
     String to = String.join("\",\"", recipients);
     String body =
         "{\"from\":\"shop@example.com\",\"to\":[\"%s\"],\"subject\":\"Order 17\",\"text\":\"x\"}"
             .formatted(to);
     Matcher id = ID.matcher(post("/v1/messages", body));
     assertThat(id.find()).isTrue();
-    Await.until(TIMEOUT, "delivery", () -> sent.size() >= before + recipients.length);
+    Await.until(
+        TIMEOUT,
+        "delivery",
+        () ->
+            sent.stream()
+                .flatMap(message -> message.recipients().stream())
+                .toList()
+                .containsAll(List.of(recipients)));
     return id.group(1);
   }
 
@@ -213,19 +222,43 @@ class IncomingReportsTest {
     String id = deliver("gone@late.example");
     // Some hosts change the case of addresses.
     String path = returnPath("gone@late.example").toUpperCase(Locale.ROOT);
-    assertThat(report("bounce", path)).startsWith("250 ");
-    assertThat(report("bounce", path)).startsWith("250 ");
+    assertThat(report("bounce", path, "Gone@late.example")).startsWith("250 ");
+    assertThat(report("bounce", path, "Gone@late.example")).startsWith("250 ");
     String events = get("/v1/messages/" + id + "/events");
     assertThat(events)
         .containsOnlyOnce("\"type\":\"bounce-reported\"")
         .contains(
             "\"host\":\"inner.example.net\"",
             "\"category\":\"recipient_unknown\"",
-            "550 5.1.1 <mailbox@inner.example.net>: Recipient address rejected: User unknown");
+            "550 5.1.1 <Gone@late.example>: Recipient address rejected: User unknown");
     assertThat(new String(awaitForwarded("shop@example.com").content(), StandardCharsets.UTF_8))
         .contains("Subject: Undelivered Mail Returned to Sender");
     assertThat(get("/v1/suppressions?address=gone@late.example"))
         .contains("recipient_unknown", "message " + id);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "list|member@elsewhere.example|5.1.1|550 5.1.1 User unknown|recipient_unknown",
+        "waiting||4.1.1|450 4.1.1 User unknown|recipient_unknown",
+        "wrapped||5.0.0|5.1.0 - Unknown address error 550-'5.7.1 <shop@example.com>... Access denied'|policy",
+        "innocent||5.1.1|550 5.1.1 <RETURN-PATH>... User unknown|recipient_unknown",
+        "no-such-user||5.2.2|552 5.2.2 Over quota: no-such-user|mailbox_full"
+      })
+  void a_late_bounce_that_does_not_refuse_exactly_the_recipient_suppresses_nobody(
+      String name, String other, String status, String reply, String category) throws Exception {
+    String recipient = name + "@kept.example";
+    String id = deliver(recipient);
+    String path = returnPath(recipient);
+    String finalRecipient = other == null ? recipient : other;
+    assertThat(report("bounce", path, finalRecipient, status, reply.replace("RETURN-PATH", path)))
+        .startsWith("250 ");
+    assertThat(get("/v1/suppressions?address=" + recipient)).contains("\"suppressions\":[]");
+    assertThat(get("/v1/messages/" + id + "/events"))
+        .contains("bounce-reported", "\"category\":\"" + category + "\"");
   }
 
   @Test

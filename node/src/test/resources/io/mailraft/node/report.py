@@ -1,6 +1,6 @@
 """Sends a report that Python's email package has composed.
 
-Usage: report.py PORT KIND RECIPIENT [RETURN-PATH]; KIND is a function below. Prints the reply to the message.
+Usage: report.py PORT KIND RECIPIENT [ARGUMENT...]; KIND is a function below. Prints the reply to the message.
 """
 import smtplib
 import sys
@@ -18,17 +18,17 @@ def part(content_type, payload):
     return result
 
 
-def bounce():
+def bounce(final="mailbox@inner.example.net", status="5.1.1", reply=None):
+    reply = reply or f"550 5.1.1 <{final}>: Recipient address\n    rejected: User unknown"
     report = MIMEMultipart("report", report_type="delivery-status")
     report["From"] = "MAILER-DAEMON@mx.example.net"
     report["Subject"] = "Undelivered Mail Returned to Sender"
     report.attach(MIMEText("This is the mail system. The message could not be delivered."))
     groups = [
         "Reporting-MTA: dns; mx.example.net\nArrival-Date: Sat, 31 Jan 2026 10:00:00 +0000\n\n",
-        "Final-Recipient: rfc822; mailbox@inner.example.net\nAction: failed\nStatus: 5.1.1\n"
+        f"Final-Recipient: rfc822; {final}\nAction: failed\nStatus: {status}\n"
         "Remote-MTA: dns; inner.example.net\n"
-        "Diagnostic-Code: smtp; 550 5.1.1 <mailbox@inner.example.net>: Recipient address\n"
-        "    rejected: User unknown\n\n",
+        f"Diagnostic-Code: smtp; {reply}\n\n",
     ]
     report.attach(part("message/delivery-status", [message_from_string(group) for group in groups]))
     report.attach(part("text/rfc822-headers", "Subject: Order 17\n"))

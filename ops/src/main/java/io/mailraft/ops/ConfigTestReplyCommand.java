@@ -43,6 +43,20 @@ final class ConfigTestReplyCommand implements Callable<Integer> {
   private String host = "";
 
   @Option(
+      names = "--to",
+      paramLabel = "ADDRESS",
+      defaultValue = "",
+      description = "Refused recipient. Its local part and domain are not read as words.")
+  private String recipient = "";
+
+  @Option(
+      names = "--from",
+      paramLabel = "ADDRESS",
+      defaultValue = "",
+      description = "Envelope sender. Its local part and domain are not read as words.")
+  private String sender = "";
+
+  @Option(
       names = {"-f", "--file"},
       paramLabel = "FILE",
       description = "Cluster document whose rules are tried (default: the current one).")
@@ -57,6 +71,8 @@ final class ConfigTestReplyCommand implements Callable<Integer> {
         TestReplyRequest.newBuilder()
             .setReply(reply)
             .setHost(host)
+            .setRecipient(recipient)
+            .setSender(sender)
             .setYaml(file.map(this::read).orElse(""))
             .build();
     TestReplyResponse response;
@@ -70,6 +86,7 @@ final class ConfigTestReplyCommand implements Callable<Integer> {
       out.println("category: " + response.getCategory());
       out.println("action:   " + response.getAction());
       out.println(ConsoleText.printable("rule:     " + response.getRule()));
+      out.println(ConsoleText.printable("text:     " + response.getText()));
     }
     return 0;
   }

@@ -132,6 +132,7 @@ class ConfigCommandTest {
                             .setCategory("mailbox_full")
                             .setAction("bounce")
                             .setRule("phrase \u001b[2J\"mailbox full\"")
+                            .setText("552 5.2.2 mailbox full")
                             .build());
                   }
 
@@ -394,6 +395,7 @@ class ConfigCommandTest {
             category: mailbox_full
             action:   bounce
             rule:     phrase ?[2J"mailbox full"
+            text:     552 5.2.2 mailbox full
             """);
     assertThat(run("test-reply", "550 x", "-f", file("replies: []\n"), "-o", "json")).isZero();
     assertThat(out.toString()).contains("\"category\": \"mailbox_full\"");

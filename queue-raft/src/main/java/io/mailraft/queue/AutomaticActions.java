@@ -14,11 +14,13 @@ import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -100,24 +102,43 @@ public final class AutomaticActions implements AutoCloseable {
    * @param zone zone of the refused mail
    * @param site MX host, or {@code *.} and a domain
    * @param source local address
+   * @param mailbox refused recipient; empty if the refusal concerns the connection
    */
   public void onRefusal(
-      AutomationRule rule, String zone, String site, String source, String reply, Traffic traffic) {
+      AutomationRule rule,
+      String zone,
+      String site,
+      String source,
+      String reply,
+      Optional<String> mailbox,
+      Traffic traffic) {
     if (rule.action() == Action.NOTHING) {
       return;
     }
     boolean ofSource = rule.action() == Action.PAUSE_SOURCE;
+    // Repeated refusals of one recipient must not change the delivery of other mail.
+    List<Long> mailboxes =
+        mailbox.filter(_ -> rule.times() > 1 && rule.action() != Action.ALERT).stream()
+            .map(AutomaticActions::hash)
+            .toList();
     reporter.add(
         RefusalCount.newBuilder()
             .setRule(AutomaticActionState.stored(rule))
             .setZone(ofSource || rule.action() == Action.SUSPEND ? "" : zone)
             .setSite(site)
             .setSource(ofSource ? source : "")
-            .setRefusals(1)
+            .setRefusals(1 - mailboxes.size())
+            .addAllMailboxes(mailboxes)
             .setReply(reply.substring(0, Math.min(REPLY_CHARS_MAX, reply.length())))
             .setSentPerMinute(traffic.sent())
             .setAcceptedPerMinute(traffic.accepted())
             .build());
+  }
+
+  /** Returns a hash that is equal on all nodes. A collision only leaves out one refusal. */
+  private static long hash(String mailbox) {
+    return UUID.nameUUIDFromBytes(mailbox.getBytes(StandardCharsets.UTF_8))
+        .getLeastSignificantBits();
   }
 
   RefusalReporter reporter() {

@@ -14,16 +14,28 @@ final class RefusalReporter {
   /** Maximum number of different counts in a report. Further ones are dropped. */
   private static final int COUNTS_MAX = 5000;
 
+  /** Maximum number of mailboxes in a report. Further ones are dropped. */
+  private static final int MAILBOXES_MAX = 20_000;
+
   /** Counts by the same count without the numbers. */
-  private final Map<RefusalCount, RefusalCount> pending = new HashMap<>();
+  private final Map<RefusalCount, RefusalCount.Builder> pending = new HashMap<>();
+
+  private int mailboxes;
 
   /** Adds refusals. Does not block. */
   synchronized void add(RefusalCount count) {
     RefusalCount key = key(count);
-    RefusalCount before = pending.get(key);
-    if (before != null || pending.size() < COUNTS_MAX) {
-      int refusals = count.getRefusals() + (before == null ? 0 : before.getRefusals());
-      pending.put(key, count.toBuilder().setRefusals(refusals).build());
+    if (!pending.containsKey(key) && pending.size() >= COUNTS_MAX) {
+      return;
+    }
+    RefusalCount.Builder sum = pending.computeIfAbsent(key, RefusalCount::toBuilder);
+    sum.setRefusals(sum.getRefusals() + count.getRefusals())
+        .setReply(count.getReply())
+        .setSentPerMinute(count.getSentPerMinute())
+        .setAcceptedPerMinute(count.getAcceptedPerMinute());
+    if (mailboxes < MAILBOXES_MAX) {
+      sum.addAllMailboxes(count.getMailboxesList());
+      mailboxes += count.getMailboxesCount();
     }
   }
 
@@ -35,6 +47,7 @@ final class RefusalReporter {
   static RefusalCount key(RefusalCount count) {
     return count.toBuilder()
         .clearRefusals()
+        .clearMailboxes()
         .clearReply()
         .clearSentPerMinute()
         .clearAcceptedPerMinute()
@@ -49,7 +62,8 @@ final class RefusalReporter {
   void flush(int node, Consumer<RefusalReport> sender) {
     RefusalReport.Builder report = RefusalReport.newBuilder().setNode(node);
     synchronized (this) {
-      report.addAllCounts(pending.values());
+      pending.values().forEach(report::addCounts);
+      mailboxes = 0;
       pending.clear();
     }
     if (report.getCountsCount() > 0) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 
 /**
  * Refusals of the last time in the whole cluster, for each rule and receiver. Only the leader of
@@ -36,6 +37,14 @@ final class RefusalWindows {
           return size() > WINDOWS_MAX;
         }
       };
+
+  /** Maximum number of remembered mailboxes; the one that was counted first is dropped. */
+  private static final int MAILBOXES_MAX = 100_000;
+
+  private record Mailbox(Window window, long hash) {}
+
+  /** Time at which each mailbox was counted. */
+  private final SequencedMap<Mailbox, Long> counted = new LinkedHashMap<>();
 
   /** Part of the mail that must be refused before the rate is reduced. */
   private static final double SLOWING_PART = 0.1;
@@ -75,20 +84,25 @@ final class RefusalWindows {
         && nowNanos - window.parts.getFirst().startNanos() > withinNanos) {
       window.refusals -= window.parts.removeFirst().refusals();
     }
+    int refusals = count.getRefusals();
+    for (long hash : count.getMailboxesList()) {
+      refusals += isNew(new Mailbox(window, hash), withinNanos, nowNanos) ? 1 : 0;
+    }
     Part last = window.parts.peekLast();
     if (last != null && nowNanos - last.startNanos() < withinNanos / PARTS) {
       window.parts.removeLast();
-      window.parts.add(new Part(last.startNanos(), last.refusals() + count.getRefusals()));
+      window.parts.add(new Part(last.startNanos(), last.refusals() + refusals));
     } else {
-      window.parts.add(new Part(nowNanos, count.getRefusals()));
+      window.parts.add(new Part(nowNanos, refusals));
     }
-    window.refusals += count.getRefusals();
+    window.refusals += refusals;
     window.traffic.put(node, new Traffic(count.getSentPerMinute(), count.getAcceptedPerMinute()));
     if (window.refusals < count.getRule().getTimes() || isRare(window, count)) {
       return Optional.empty();
     }
     RefusalCount total =
         count.toBuilder()
+            .clearMailboxes()
             .setRefusals((int) Math.min(Integer.MAX_VALUE, window.refusals))
             .setSentPerMinute(sum(window, true))
             .setAcceptedPerMinute(sum(window, false))
@@ -98,6 +112,19 @@ final class RefusalWindows {
     window.refusals = 0;
     window.settledNanos = Optional.of(nowNanos + SETTLING.toNanos());
     return Optional.of(new Reached(total));
+  }
+
+  /** Remembers a mailbox. Returns false if it was counted within the time of the rule. */
+  private boolean isNew(Mailbox mailbox, long withinNanos, long nowNanos) {
+    Long before = counted.get(mailbox);
+    if (before != null && nowNanos - before <= withinNanos) {
+      return false;
+    }
+    counted.putLast(mailbox, nowNanos);
+    if (counted.size() > MAILBOXES_MAX) {
+      counted.pollFirstEntry();
+    }
+    return true;
   }
 
   /**
@@ -122,5 +149,6 @@ final class RefusalWindows {
   /** Forgets everything, because this node does not lead the control group. */
   void clear() {
     windows.clear();
+    counted.clear();
   }
 }

@@ -62,6 +62,17 @@ class AutomaticActionsTest {
   }
 
   @Test
+  void one_mailbox_counts_once_within_the_time_of_the_rule_on_whichever_node_it_is_refused() {
+    RefusalWindows windows = new RefusalWindows();
+    RefusalCount same = count(3, 0, 1, 0).toBuilder().addMailboxes(7).addMailboxes(7).build();
+    for (int node = 1; node <= 5; node++) {
+      assertThat(windows.add(node, same, node * SECOND)).isEmpty();
+    }
+    assertThat(windows.add(1, same.toBuilder().addMailboxes(8).build(), 6 * SECOND)).isEmpty();
+    assertThat(windows.add(2, same.toBuilder().addMailboxes(9).build(), 7 * SECOND)).isPresent();
+  }
+
+  @Test
   void the_rate_is_not_reduced_while_nearly_all_mail_is_accepted() {
     RefusalWindows windows = new RefusalWindows();
     assertThat(windows.add(1, count(10, 99, 1000, 901), 0)).isEmpty();
@@ -108,6 +119,7 @@ class AutomaticActionsTest {
                   "mx.example.net",
                   "192.0.2.10",
                   "451 4.7.0 Too fast",
+                  Optional.of(node + i + "@example.net"),
                   new AutomaticActions.Traffic(30, 20));
         }
       }

@@ -2,6 +2,7 @@ package io.mailraft.delivery.reply;
 
 import io.mailraft.config.ReplyAction;
 import io.mailraft.config.ReplyCategory;
+import java.util.Set;
 
 /**
  * Interpretation of a refusal.
@@ -11,14 +12,20 @@ import io.mailraft.config.ReplyCategory;
  * @param limit the limit of the host that the refusal reports
  * @param basis what decided
  * @param rule description of the rule that decided
+ * @param text the reply as the rules have seen it, with placeholders
+ * @param scope what the refusal says about other mail
+ * @param unknownRecipients recipients of which the refusal says that exactly this address does not
+ *     exist
  */
 public record Classification(
-    ReplyCategory category, ReplyAction action, HostLimit limit, Basis basis, String rule) {
-
-  /** Returns the same classification with another action. */
-  public Classification withAction(ReplyAction other) {
-    return new Classification(category, other, limit, basis, rule);
-  }
+    ReplyCategory category,
+    ReplyAction action,
+    HostLimit limit,
+    Basis basis,
+    String rule,
+    String text,
+    Scope scope,
+    Set<String> unknownRecipients) {
 
   /** What a classification is based on. */
   public enum Basis {
@@ -28,5 +35,15 @@ public record Classification(
     TEXT,
     /** Only the codes, because the text has no known reason. */
     CODES
+  }
+
+  /** What a refusal says about other mail from the same source to the same site. */
+  public enum Scope {
+    /** It concerns the connection or names the source, so other mail would be refused, too. */
+    CONNECTION,
+    /** It concerns other mail if the site refuses several recipients in this way. */
+    RECIPIENTS,
+    /** Nothing: it is about an address, or a stranger may have chosen the words that decided. */
+    DELIVERY
   }
 }

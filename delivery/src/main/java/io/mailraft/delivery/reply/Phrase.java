@@ -1,6 +1,6 @@
 package io.mailraft.delivery.reply;
 
-import java.util.Arrays;
+import com.google.common.base.Splitter;
 import java.util.List;
 
 /**
@@ -25,7 +25,7 @@ final class Phrase {
     private static Word parse(String text) {
       boolean prefix = text.endsWith("*");
       String word = prefix ? text.substring(0, text.length() - 1) : text;
-      if (!word.chars().allMatch(c -> c == '@' || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
+      if (!word.chars().allMatch(c -> c == '@' || c == '%' || MarkedText.isLetterOrDigit(c))
           || word.length() < (prefix ? PREFIX_MIN : 1)) {
         throw new IllegalArgumentException("invalid word \"" + text + "\"");
       }
@@ -53,7 +53,10 @@ final class Phrase {
    * @throws IllegalArgumentException if it is invalid
    */
   static Phrase parse(String text) {
-    List<String> items = List.of(text.strip().split("\\s+"));
+    List<String> items = Splitter.on(' ').omitEmptyStrings().splitToList(text);
+    if (items.isEmpty()) {
+      throw new IllegalArgumentException("empty phrase");
+    }
     boolean atStart = items.getFirst().equals(START);
     boolean atEnd = items.getLast().equals(END);
     List<List<Word>> parts =
@@ -70,7 +73,7 @@ final class Phrase {
   private static List<Word> alternatives(String item) {
     return item.equals(GAP)
         ? List.of()
-        : Arrays.stream(item.split("\\|", -1)).map(Word::parse).toList();
+        : Splitter.on('|').splitToList(item).stream().map(Word::parse).toList();
   }
 
   /** Returns the alternatives of each word, without gaps. */

@@ -3,6 +3,7 @@ package io.mailraft.delivery.reply;
 import io.mailraft.config.AutomationRule;
 import io.mailraft.delivery.SmtpReply;
 import java.util.List;
+import java.util.Optional;
 
 /** Receiver of refusals to which rules of {@code automation} apply. */
 @FunctionalInterface
@@ -22,6 +23,8 @@ public interface RefusalListener {
    * @param host name and address of the remote host
    * @param reply reply of the host
    * @param classification category and action
+   * @param mailbox recipient that must count only once; empty if the refusal concerns the
+   *     connection
    * @param rules rules of the receiver for the category, at least one
    * @param traffic mail of the zone from this node to the site
    */
@@ -32,6 +35,7 @@ public interface RefusalListener {
       String host,
       SmtpReply reply,
       Classification classification,
+      Optional<String> mailbox,
       List<AutomationRule> rules,
       Traffic traffic) {}
 

@@ -1,10 +1,12 @@
 package io.mailraft.delivery.reply;
 
+import com.google.common.base.Splitter;
 import io.mailraft.config.DomainPattern;
 import io.mailraft.config.ReplyAction;
 import io.mailraft.config.ReplyCategory;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,6 +24,7 @@ final class ReplyRules {
   private static final String ANY_CLASS = "*";
 
   private final int version;
+  private final Set<String> lists;
   private final List<Receiver> receivers;
   private final PhraseTable phrases;
   private final Map<String, ReplyMeaning> byStatus;
@@ -29,11 +32,13 @@ final class ReplyRules {
 
   private ReplyRules(
       int version,
+      Set<String> lists,
       List<Receiver> receivers,
       PhraseTable phrases,
       Map<String, ReplyMeaning> byStatus,
       Map<String, ReplyMeaning> byCode) {
     this.version = version;
+    this.lists = Set.copyOf(lists);
     this.receivers = List.copyOf(receivers);
     this.phrases = phrases;
     this.byStatus = Map.copyOf(byStatus);
@@ -44,21 +49,24 @@ final class ReplyRules {
     return version;
   }
 
+  /** Returns the domains of blocklists, whose names are words of a reply. */
+  Set<String> lists() {
+    return lists;
+  }
+
   /**
-   * Classifies a refusal.
+   * Returns the rule for a refusal.
    *
    * @param mxHost in lower case; empty if unknown
    * @param text as {@link ReplyText} returns it
-   * @param permanent whether the reply is 5yz
    */
-  Classification classify(String mxHost, String text, boolean permanent) {
+  RuleMatch match(String mxHost, String text) {
     ReplyWords words = new ReplyWords(text);
     for (Receiver receiver : receivers) {
       if (receiver.hosts().stream().anyMatch(pattern -> pattern.matches(mxHost))) {
         Optional<PhraseTable.Entry> found = receiver.phrases().find(words);
         if (found.isPresent()) {
           return result(
-              permanent,
               found.get().meaning(),
               Classification.Basis.TEXT,
               text(found.get(), words) + " of " + receiver.hosts().getFirst());
@@ -67,23 +75,22 @@ final class ReplyRules {
     }
     Optional<PhraseTable.Entry> found = phrases.find(words);
     if (found.isPresent()) {
-      return result(
-          permanent, found.get().meaning(), Classification.Basis.TEXT, text(found.get(), words));
+      return result(found.get().meaning(), Classification.Basis.TEXT, text(found.get(), words));
     }
-    return byCodes(permanent, words);
+    return byCodes(words);
   }
 
   private static String text(PhraseTable.Entry found, ReplyWords reply) {
     return "phrase \"" + String.join(" ", found.phrase().textIn(reply.words())) + "\"";
   }
 
-  private Classification byCodes(boolean permanent, ReplyWords words) {
+  private RuleMatch byCodes(ReplyWords words) {
     String status = words.status();
     if (!status.isEmpty()) {
       for (String key : List.of(status, ANY_CLASS + status.substring(1))) {
         ReplyMeaning meaning = byStatus.get(key);
         if (meaning != null) {
-          return result(permanent, meaning, Classification.Basis.CODES, "enhanced code " + key);
+          return result(meaning, Classification.Basis.CODES, "enhanced code " + key);
         }
       }
     }
@@ -91,21 +98,14 @@ final class ReplyRules {
       String key = words.code().substring(0, length);
       ReplyMeaning meaning = byCode.get(key);
       if (meaning != null) {
-        return result(permanent, meaning, Classification.Basis.CODES, "code " + key);
+        return result(meaning, Classification.Basis.CODES, "code " + key);
       }
     }
-    return result(
-        permanent, ReplyMeaning.of(ReplyCategory.OTHER), Classification.Basis.CODES, "none");
+    return result(ReplyMeaning.of(ReplyCategory.OTHER), Classification.Basis.CODES, "none");
   }
 
-  private Classification result(
-      boolean permanent, ReplyMeaning meaning, Classification.Basis basis, String rule) {
-    return new Classification(
-        meaning.category(),
-        meaning.action(permanent),
-        meaning.limit(),
-        basis,
-        rule + ", shipped rules version " + version);
+  private RuleMatch result(ReplyMeaning meaning, Classification.Basis basis, String rule) {
+    return new RuleMatch(meaning, basis, rule + ", shipped rules version " + version);
   }
 
   /**
@@ -139,6 +139,8 @@ final class ReplyRules {
     private final List<PhraseTable.Entry> phrases = new ArrayList<>();
     private final Map<String, ReplyMeaning> byStatus = new LinkedHashMap<>();
     private final Map<String, ReplyMeaning> byCode = new LinkedHashMap<>();
+    private final Set<String> lists = new HashSet<>();
+    private boolean inLists;
     private Optional<List<PhraseTable.Entry>> target = Optional.empty();
     private Optional<Map<String, ReplyMeaning>> codes = Optional.empty();
 
@@ -148,6 +150,10 @@ final class ReplyRules {
       }
       if (line.startsWith("[") && line.endsWith("]")) {
         section(line.substring(1, line.length() - 1).strip());
+        return;
+      }
+      if (inLists) {
+        lists.addAll(Splitter.on(' ').omitEmptyStrings().splitToList(line));
         return;
       }
       int colon = line.indexOf(':');
@@ -166,15 +172,20 @@ final class ReplyRules {
     private void section(String name) {
       codes = Optional.empty();
       target = Optional.empty();
+      inLists = false;
       if (name.startsWith(RECEIVER)) {
         List<DomainPattern> hosts =
-            Arrays.stream(name.substring(RECEIVER.length()).strip().split("\\s+"))
+            Splitter.on(' ')
+                .omitEmptyStrings()
+                .splitToList(name.substring(RECEIVER.length()))
+                .stream()
                 .map(DomainPattern::parse)
                 .toList();
         target = Optional.of(receivers.computeIfAbsent(hosts, key -> new ArrayList<>()));
       } else {
         switch (name) {
           case "phrases" -> target = Optional.of(phrases);
+          case "lists" -> inLists = true;
           case "status" -> codes = Optional.of(byStatus);
           case "code" -> codes = Optional.of(byCode);
           default -> throw new IllegalArgumentException("unknown section [" + name + "]");
@@ -187,11 +198,14 @@ final class ReplyRules {
      * which the phrases apply.
      */
     private static Heading heading(String text) {
-      String[] words = text.split("\\s+");
+      List<String> words = Splitter.on(' ').omitEmptyStrings().splitToList(text);
+      if (words.isEmpty()) {
+        throw new IllegalArgumentException("no category");
+      }
       Optional<ReplyAction> action = Optional.empty();
       HostLimit limit = HostLimit.NONE;
       String codes = "";
-      for (String word : Arrays.asList(words).subList(1, words.length)) {
+      for (String word : words.subList(1, words.size())) {
         if (Character.isDigit(word.charAt(0))) {
           codes = word;
         } else if (LIMITS.contains(word)) {
@@ -200,12 +214,12 @@ final class ReplyRules {
           action = Optional.of(action(word));
         }
       }
-      return new Heading(new ReplyMeaning(category(words[0]), action, limit), codes);
+      return new Heading(new ReplyMeaning(category(words.getFirst()), action, limit), codes);
     }
 
     private void phrases(String left, String right) {
       Heading heading = heading(left);
-      for (String phrase : right.split(";", -1)) {
+      for (String phrase : Splitter.on(';').splitToList(right)) {
         target
             .orElseThrow(() -> new IllegalArgumentException("no section before the first rule"))
             .add(new PhraseTable.Entry(Phrase.parse(phrase), heading.codes(), heading.meaning()));
@@ -229,6 +243,7 @@ final class ReplyRules {
     private ReplyRules rules(int version) {
       return new ReplyRules(
           version,
+          lists,
           receivers.entrySet().stream()
               .map(entry -> new Receiver(entry.getKey(), new PhraseTable(entry.getValue())))
               .toList(),

@@ -1,18 +1,17 @@
 package io.mailraft.delivery.reply;
 
+import io.mailraft.config.AsciiCase;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Words of a refusal. Numbers are left out, because they differ from reply to reply. Addresses
- * become placeholders, because they can contain any word.
- */
+/** Words of a refusal. Numbers are left out, because they differ from reply to reply. */
 final class ReplyWords {
-  static final String MAIL_ADDRESS = "@";
   static final String IP_ADDRESS = "ip";
 
   private static final int CODE_CHARS = 3;
   private static final String SEPARATORS = "<>()[]{};,\"=|";
+
+  private static final List<Placeholder> PLACEHOLDERS = List.of(Placeholder.values());
 
   private final String code;
   private final List<String> words = new ArrayList<>();
@@ -31,9 +30,23 @@ final class ReplyWords {
         if (i > start) {
           addPart(text.substring(start, i));
         }
+        for (Placeholder placeholder : PLACEHOLDERS) {
+          if (text.startsWith(placeholder.text(), i)) {
+            add(placeholder.word());
+            i += placeholder.text().length() - 1;
+            break;
+          }
+        }
         start = i + 1;
       }
     }
+  }
+
+  /** Returns the words that a value would add to a reply. */
+  static List<String> wordsOf(String value) {
+    ReplyWords reply = new ReplyWords("000");
+    reply.addWords(AsciiCase.lower(value));
+    return reply.words;
   }
 
   /** Returns the reply code. */
@@ -60,14 +73,7 @@ final class ReplyWords {
     if (part.endsWith(":") || part.endsWith(".")) {
       part = part.substring(0, part.length() - 1);
     }
-    int at = part.indexOf('@');
-    if (at >= 0) {
-      add(MAIL_ADDRESS);
-      int colon = part.indexOf(':', at);
-      if (colon >= 0) {
-        addWords(part.substring(colon));
-      }
-    } else if (ReplyText.isStatus(part)) {
+    if (ReplyText.isStatus(part)) {
       status = status.isEmpty() ? part : status;
     } else if (isIpAddress(part)) {
       add(IP_ADDRESS);
@@ -93,7 +99,7 @@ final class ReplyWords {
         dots++;
       } else if (c == ':') {
         colons++;
-      } else if (!ReplyText.isDigit(c)) {
+      } else if (!MarkedText.isDigit(c)) {
         decimal = false;
         if (c < 'a' || c > 'f') {
           return false;
@@ -112,7 +118,7 @@ final class ReplyWords {
       if (c >= 'a' && c <= 'z') {
         word.append(c);
         letters = true;
-      } else if (ReplyText.isDigit(c)) {
+      } else if (MarkedText.isDigit(c)) {
         word.append(c);
       } else if (c != '\'' && c < 0x80) {
         addWord(word, letters);

@@ -2,10 +2,15 @@ package io.mailraft.delivery.reply;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.mailraft.config.AsciiCase;
+import io.mailraft.config.ReplyAction;
+import io.mailraft.config.ReplyCategory;
 import io.mailraft.config.ReplyRule;
+import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.SmtpReply;
 import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Classifier that tries the operator's own rules, and then the shipped ones.
@@ -16,13 +21,16 @@ import java.util.Locale;
 public final class RuleClassifier implements ReplyClassifier {
   private static final int CACHED_MAX = 1_000;
 
-  private record Question(String mxHost, String text) {}
+  /** Categories that concern one mailbox. */
+  private static final Set<ReplyCategory> OF_MAILBOX =
+      Set.of(ReplyCategory.RECIPIENT_UNKNOWN, ReplyCategory.MAILBOX_FULL, ReplyCategory.INACTIVE);
 
-  /** Rules in use, with the results that they gave. */
-  private record Rules(
-      List<ReplyRule> own, ReplyRules shipped, Cache<Question, Classification> results) {
+  private record Result(String mxHost, Classification classification) {}
+
+  /** Rules in use, with the results that they gave, by the identity of the reply. */
+  private record Rules(List<ReplyRule> own, ReplyRules shipped, Cache<SmtpReply, Result> results) {
     private Rules(List<ReplyRule> own, ReplyRules shipped) {
-      this(own, shipped, Caffeine.newBuilder().maximumSize(CACHED_MAX).build());
+      this(own, shipped, Caffeine.newBuilder().weakKeys().maximumSize(CACHED_MAX).build());
     }
   }
 
@@ -52,37 +60,91 @@ public final class RuleClassifier implements ReplyClassifier {
   @Override
   public Classification classify(String mxHost, SmtpReply reply) {
     Rules current = rules;
-    Question question = new Question(mxHost.toLowerCase(Locale.ROOT), ReplyText.of(reply));
-    return current.results().get(question, asked -> classify(current, asked, reply.permanent()));
+    Result known = current.results().getIfPresent(reply);
+    if (known == null || !known.mxHost().equals(mxHost)) {
+      known = new Result(mxHost, classify(current, AsciiCase.lower(mxHost), reply));
+      current.results().put(reply, known);
+    }
+    return known.classification();
   }
 
-  private static Classification classify(Rules rules, Question question, boolean permanent) {
-    Classification shipped =
-        rules.shipped().classify(question.mxHost(), question.text(), permanent);
+  private static Classification classify(Rules rules, String mxHost, SmtpReply reply) {
+    boolean permanent = reply.permanent();
+    ReplyText replyText = new ReplyText(reply, rules.shipped().lists());
+    String text = replyText.text();
+    RuleMatch match = match(rules, mxHost, text, permanent);
+
+    // No search finds each form in which a host repeats a local part. So a refusal has effects on
+    // other mail only if it means the same without any word of the local part.
+    String ownText = replyText.withoutForeignWords();
+    RuleMatch certain = ownText.equals(text) ? match : match(rules, mxHost, ownText, permanent);
+    if (isAboutMailboxInstead(match, certain, permanent)) {
+      match = certain;
+    }
+    ReplyCategory category = match.meaning().category();
+    ReplyAction action = match.meaning().action(permanent);
+    boolean doubtful =
+        category != certain.meaning().category() || action != certain.meaning().action(permanent);
+
+    RefusalSubject subject = new RefusalSubject(replyText, reply.context());
+    if (action == ReplyAction.PAUSE_SOURCE
+        && reply.context().stage() == ReplyContext.Stage.CONTENT
+        && match.basis() != Classification.Basis.OWN_RULE
+        && !subject.namesSource(text)) {
+      // A link or domain in the content can be listed, too.
+      action = permanent ? ReplyAction.BOUNCE : ReplyAction.DEFER;
+    } else if (action == ReplyAction.SLOW_DOWN && doubtful) {
+      action = ReplyAction.DEFER;
+    }
+    return new Classification(
+        category,
+        action,
+        match.meaning().limit(),
+        match.basis(),
+        match.rule(),
+        text,
+        doubtful ? Classification.Scope.DELIVERY : subject.scope(category, ownText),
+        category == ReplyCategory.RECIPIENT_UNKNOWN ? subject.refusedAddresses() : Set.of());
+  }
+
+  /**
+   * Returns whether only a word of the local part hides that a refusal is about the mailbox, as in
+   * "User rbl unknown".
+   *
+   * @param certain rule for the text without words of local parts
+   */
+  private static boolean isAboutMailboxInstead(
+      RuleMatch match, RuleMatch certain, boolean permanent) {
+    if (!OF_MAILBOX.contains(certain.meaning().category())) {
+      return false;
+    }
+    boolean byText = certain.basis() != Classification.Basis.CODES;
+    return switch (match.meaning().action(permanent)) {
+      case PAUSE_SOURCE -> true;
+      case SLOW_DOWN, SWITCH_SOURCE -> byText;
+      case BOUNCE, DEFER -> byText && match.meaning().category() == ReplyCategory.TLS_REQUIRED;
+    };
+  }
+
+  private static RuleMatch match(Rules rules, String mxHost, String text, boolean permanent) {
+    RuleMatch shipped = rules.shipped().match(mxHost, text);
     for (ReplyRule rule : rules.own()) {
-      if (rule.host().stream().allMatch(host -> host.matches(question.mxHost()))
-          && rule.pattern().matcher(question.text()).find()) {
-        return of(rule, shipped, permanent);
+      if (rule.host().stream().allMatch(host -> host.matches(mxHost))
+          && rule.pattern().matcher(text).find()) {
+        return of(rule, shipped.meaning(), permanent);
       }
     }
     return shipped;
   }
 
-  private static Classification of(ReplyRule rule, Classification shipped, boolean permanent) {
-    ReplyMeaning meaning =
+  private static RuleMatch of(ReplyRule rule, ReplyMeaning shipped, boolean permanent) {
+    Optional<ReplyAction> usual =
+        rule.category().isPresent() ? Optional.empty() : Optional.of(shipped.action(permanent));
+    return new RuleMatch(
         new ReplyMeaning(
             rule.category().orElse(shipped.category()),
-            rule.action()
-                .or(
-                    () ->
-                        rule.category().isPresent()
-                            ? java.util.Optional.empty()
-                            : java.util.Optional.of(shipped.action())),
-            HostLimit.NONE);
-    return new Classification(
-        meaning.category(),
-        meaning.action(permanent),
-        HostLimit.NONE,
+            rule.action().or(() -> usual),
+            HostLimit.NONE),
         Classification.Basis.OWN_RULE,
         "'" + rule.expression() + "' in replies of the cluster document");
   }

@@ -5,6 +5,10 @@ import io.mailraft.config.ZoneSecurity;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.tls.DomainTls;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -27,6 +31,7 @@ public sealed interface Route {
       String key, List<Host> hosts, int port, boolean fixed, DomainTls tls, ZoneSecurity security)
       implements Route {
     private static final int NAME_CHARS_MAX = 120;
+    private static final int HASH_BYTES = 10;
 
     /** Creates a route to the hosts of a domain. */
     static ToSite of(List<Host> hosts, int port, DomainTls tls) {
@@ -49,7 +54,18 @@ public sealed interface Route {
       if (all.length() <= NAME_CHARS_MAX) {
         return all + ":" + port;
       }
-      return names.first() + ",.." + Integer.toHexString(all.hashCode()) + ":" + port;
+      return names.first() + ",.." + hash(all) + ":" + port;
+    }
+
+    /** Returns a hash for which nobody can choose hosts that share the pauses of another site. */
+    private static String hash(String names) {
+      try {
+        byte[] hash =
+            MessageDigest.getInstance("SHA-256").digest(names.getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().formatHex(hash, 0, HASH_BYTES);
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException("every JDK has SHA-256", e);
+      }
     }
 
     /** Returns whether the route matches the next hop and port in the zone's current settings. */

@@ -1,10 +1,12 @@
 package io.mailraft.delivery.route;
 
 import io.mailraft.config.PoolSource;
-import io.mailraft.delivery.SmtpReply;
+import io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Source of a zone's connections: one address of its pool, or the node's own addresses, of which
@@ -15,7 +17,7 @@ public final class Source {
   private final Optional<InetAddress> address;
   private final String text;
   private final boolean inPool;
-  private final Optional<String> publicAddress;
+  private final Optional<InetAddress> publicAddress;
   private volatile String helo;
   private int weight;
 
@@ -29,7 +31,7 @@ public final class Source {
       Optional<InetAddress> address,
       String text,
       boolean inPool,
-      Optional<String> publicAddress,
+      Optional<InetAddress> publicAddress,
       String helo,
       int weight) {
     this.address = address;
@@ -55,7 +57,7 @@ public final class Source {
         source.address(),
         source.id(),
         true,
-        source.publicAddress().map(InetAddress::getHostAddress),
+        source.publicAddress(),
         source.name().orElse(nodeHelo),
         source.weight());
   }
@@ -100,12 +102,16 @@ public final class Source {
   }
 
   /**
-   * Returns whether a reply names the source.
+   * Returns the names by which a reply can refer to the source: addresses and HELO name.
    *
-   * @param localAddress local address of the connection
+   * @param local local address of the connection
    */
-  public boolean isNamedIn(SmtpReply reply, String localAddress) {
-    return reply.mentions(localAddress) || publicAddress.filter(reply::mentions).isPresent();
+  public List<String> names(InetAddress local) {
+    // Hosts write IPv6 addresses in the short form of RFC 5952, or with all groups.
+    Stream<String> addresses =
+        Stream.concat(Stream.of(local), publicAddress.stream())
+            .flatMap(one -> Stream.of(NetUtil.toAddressString(one), one.getHostAddress()));
+    return Stream.concat(addresses, Stream.of(helo)).distinct().toList();
   }
 
   /** Returns the name for EHLO. */

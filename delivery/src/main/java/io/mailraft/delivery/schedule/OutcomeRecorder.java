@@ -8,6 +8,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import java.time.Duration;
@@ -71,6 +72,7 @@ public final class OutcomeRecorder {
 
   /** Reports that the delivery ends because of a refusal. */
   void bounced(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
+    Classification refusal = classifier.classify(route.hostName(), reply);
     report(
         activeClaim,
         new Outcome.Bounced(
@@ -79,7 +81,8 @@ public final class OutcomeRecorder {
             route.source(),
             route.host(),
             route.details(),
-            category(reply, route)));
+            refusal.category(),
+            refusal.unknownRecipients().contains(activeClaim.claim().recipient())));
   }
 
   /**

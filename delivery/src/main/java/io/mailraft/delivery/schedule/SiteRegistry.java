@@ -3,6 +3,7 @@ package io.mailraft.delivery.schedule;
 import io.mailraft.config.ReceiverAction;
 import io.mailraft.config.ReceiverPolicy;
 import io.mailraft.config.ReceiverSettings;
+import io.mailraft.config.SitePattern;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.route.Route;
@@ -221,11 +222,20 @@ final class SiteRegistry {
           .health()
           .blocklisted(
               SmtpReply.parse(pause.get().reply()),
-              hosts.getFirst(),
+              pausingHost(pause.get(), hosts),
               Duration.ofMillis(Math.max(0, leftMillis)),
               now);
       keep(siteSource);
     }
+  }
+
+  /** Returns the host by which the pause is found when the action ends. */
+  private static String pausingHost(ReceiverAction pause, List<String> hosts) {
+    String site = SitePattern.withoutPort(pause.site());
+    return hosts.stream()
+        .filter(host -> SitePattern.matches(site, host))
+        .findFirst()
+        .orElse(hosts.getFirst());
   }
 
   /**

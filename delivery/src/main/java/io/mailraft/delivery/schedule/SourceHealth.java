@@ -1,9 +1,15 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.ReplyCategory;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 
@@ -51,6 +57,12 @@ final class SourceHealth {
   /** Time for which a completed transaction shows that the site works. */
   private static final long TESTED_NANOS = Duration.ofMinutes(30).toNanos();
 
+  /** Different recipients whose refusals in a row show that other mail would be refused, too. */
+  static final int SEVERAL_RECIPIENTS = 3;
+
+  /** Mailboxes that were refused since the site last accepted a message; at most several each. */
+  private final Map<ReplyCategory, Set<String>> refused = new ConcurrentHashMap<>(0);
+
   private volatile Optional<Pause> lastPause = Optional.empty();
   private volatile Optional<Long> testedNanos = Optional.empty();
   private volatile String localAddress = "";
@@ -79,6 +91,23 @@ final class SourceHealth {
 
   void onTransaction(long nowNanos) {
     testedNanos = Optional.of(nowNanos);
+  }
+
+  /**
+   * Counts refused mailboxes, and returns whether the site has refused several with this category
+   * since it last accepted a message.
+   */
+  synchronized boolean onRefused(ReplyCategory category, List<String> mailboxes) {
+    Set<String> counted = refused.computeIfAbsent(category, _ -> new HashSet<>());
+    for (int i = 0; i < mailboxes.size() && counted.size() < SEVERAL_RECIPIENTS; i++) {
+      counted.add(mailboxes.get(i));
+    }
+    return counted.size() == SEVERAL_RECIPIENTS;
+  }
+
+  /** Called when the site has accepted a message. */
+  void onDelivered() {
+    refused.clear();
   }
 
   /** Called when a host of the site did not answer. */
@@ -118,6 +147,7 @@ final class SourceHealth {
 
   /** Pauses the source because the site has blocklisted it. */
   synchronized void blocklisted(SmtpReply reply, String host, Duration pause, long nowNanos) {
+    refused.clear();
     startPause(Cause.BLOCKLISTED, pause, reply, host, nowNanos);
   }
 

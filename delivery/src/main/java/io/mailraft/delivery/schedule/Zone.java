@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.AutomationRule;
 import io.mailraft.config.ReceiverKey;
 import io.mailraft.config.ReplyAction;
@@ -10,6 +11,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ClaimProgress;
 import io.mailraft.delivery.ConnectionUsage;
 import io.mailraft.delivery.DomainStatus;
+import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.SiteReport;
 import io.mailraft.delivery.SiteStatus;
 import io.mailraft.delivery.SmtpReply;
@@ -38,6 +40,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Delivery of one sending zone. Claims wait at their sites until a connection takes them.
@@ -619,8 +622,13 @@ public final class Zone
       @Override
       public void onRefused(SmtpReply reply, String host) {
         String hostName = AttemptRoute.hostName(host);
-        reportRefusal(
-            opening.siteSource(), 0, host, reply, resources.classifier().classify(hostName, reply));
+        var _ =
+            countRefusal(
+                opening.siteSource(),
+                List.of(),
+                host,
+                reply,
+                resources.classifier().classify(hostName, reply));
       }
 
       @Override
@@ -645,36 +653,50 @@ public final class Zone
   }
 
   /**
-   * Reports a refusal.
+   * Counts a refusal for metrics and automatic actions.
    *
-   * @param recipients refused recipients; 0 if the host refused the connection
+   * @param recipients refused recipients; none if the host refused the connection
+   * @return whether the site would refuse other mail from the source, too
    */
-  private void reportRefusal(
+  private boolean countRefusal(
       SiteSource siteSource,
-      int recipients,
+      List<ActiveClaim> recipients,
       String host,
       SmtpReply reply,
       Classification classification) {
     resources.metrics().refused(name, classification.category());
+    List<String> mailboxes = mailboxes(recipients, reply);
+    boolean concernsOthers =
+        switch (classification.scope()) {
+          case CONNECTION -> true;
+          case RECIPIENTS -> siteSource.health().onRefused(classification.category(), mailboxes);
+          case DELIVERY -> false;
+        };
     List<AutomationRule> rules;
     RefusalListener.Traffic traffic;
     String site;
     synchronized (lock) {
       Site refusing = siteSource.site();
       long now = System.nanoTime();
-      refusing.traffic.onRefused(recipients, now);
+      refusing.traffic.onRefused(recipients.size(), now);
       rules =
           refusing.settings().get(ReceiverKey.AUTOMATION).rules(classification.category()).stream()
               .filter(rule -> counts(rule, classification))
+              .filter(rule -> mayApply(rule, classification, concernsOthers))
               .toList();
       if (rules.isEmpty()) {
-        return;
+        return concernsOthers;
       }
-      site = assignment.receivers().siteName(refusing.route().hostNames());
+      // Not the other MX hosts: anybody can list those of a large receiver next to their own.
+      site = assignment.receivers().siteName(List.of(AttemptRoute.hostName(host)));
       traffic =
           new RefusalListener.Traffic(
               refusing.traffic.sentPerMinute(now), refusing.traffic.acceptedPerMinute(now));
     }
+    Optional<String> mailbox =
+        classification.scope() == Classification.Scope.CONNECTION
+            ? Optional.empty()
+            : mailboxes.stream().findFirst();
     resources
         .refusals()
         .onRefusal(
@@ -685,8 +707,30 @@ public final class Zone
                 host,
                 reply,
                 classification,
+                mailbox,
                 rules,
                 traffic));
+    return concernsOthers;
+  }
+
+  /** Returns the mailboxes that a reply refuses: addresses in lower case, without a subaddress. */
+  private static List<String> mailboxes(List<ActiveClaim> recipients, SmtpReply reply) {
+    // A host that closes the connection after one RCPT has not refused the other recipients.
+    Stream<String> addresses =
+        reply.context().stage() == ReplyContext.Stage.RCPT
+            ? reply.context().recipients().stream()
+            : recipients.stream().map(recipient -> recipient.claim().recipient());
+    return addresses
+        .map(
+            address -> {
+              int plus = address.indexOf('+');
+              int at = address.lastIndexOf('@');
+              return plus > 0 && plus < at
+                  ? address.substring(0, plus) + address.substring(at)
+                  : address;
+            })
+        .map(AsciiCase::lower)
+        .toList();
   }
 
   /** Returns whether a refusal is a reason for an automatic action. */
@@ -701,6 +745,17 @@ public final class Zone
               || rule.times() > 1;
       default -> true;
     };
+  }
+
+  /**
+   * Returns false if one recipient would decide about other mail. For rules with a higher number,
+   * the cluster counts each mailbox once.
+   */
+  private static boolean mayApply(
+      AutomationRule rule, Classification refusal, boolean concernsOthers) {
+    return concernsOthers
+        || rule.action() == AutomationRule.Action.ALERT
+        || (rule.times() > 1 && refusal.scope() == Classification.Scope.RECIPIENTS);
   }
 
   @Override
@@ -762,6 +817,7 @@ public final class Zone
 
     @Override
     public void onDelivered(List<ActiveClaim> recipients, SmtpReply reply) {
+      pooled.siteSource().health().onDelivered();
       AttemptRoute route = connection.route();
       recipients.forEach(claim -> resources.recorder().delivered(claim, reply, route));
     }
@@ -786,11 +842,14 @@ public final class Zone
     }
 
     @Override
-    public void onRefused(List<ActiveClaim> recipients, SmtpReply reply, boolean contentSeen) {
+    public void onRefused(List<ActiveClaim> recipients, SmtpReply reply) {
       AttemptRoute route = connection.route();
-      Classification classification = classify(reply, contentSeen);
-      reportRefusal(pooled.siteSource(), recipients.size(), route.host(), reply, classification);
-      if (!connection.encrypted() && classification.category() == ReplyCategory.TLS_REQUIRED) {
+      Classification classification = connection.classify(reply);
+      boolean concernsOthers =
+          countRefusal(pooled.siteSource(), recipients, route.host(), reply, classification);
+      if (!connection.encrypted()
+          && classification.category() == ReplyCategory.TLS_REQUIRED
+          && classification.scope() != Classification.Scope.DELIVERY) {
         resources.connectionContext().tlsHistory().onRequired(connection.remote());
         onDeferred(recipients, reply);
         return;
@@ -805,34 +864,25 @@ public final class Zone
           }
           outcomes.deferred(recipients, reply, route);
         }
-        case SWITCH_SOURCE -> {
-          List<ActiveClaim> left;
-          synchronized (lock) {
-            left = connections.switchSource(pooled, recipients, System.nanoTime(), outcomes);
-          }
-          outcomes.refused(left, reply, route);
-        }
+        case SWITCH_SOURCE -> outcomes.refused(switchSource(recipients, outcomes), reply, route);
         case PAUSE_SOURCE -> {
-          synchronized (lock) {
-            connections.onBlocklisted(pooled, recipients, reply, System.nanoTime(), outcomes);
+          if (concernsOthers) {
+            synchronized (lock) {
+              connections.onBlocklisted(pooled, recipients, reply, System.nanoTime(), outcomes);
+            }
+          } else {
+            outcomes.deferred(switchSource(recipients, outcomes), reply, route);
           }
         }
       }
       outcomes.report(resources.recorder());
     }
 
-    /**
-     * Classifies a refusal. A refusal of the content pauses the source only if it names the source,
-     * because a link or domain in the content can be listed, too.
-     */
-    private Classification classify(SmtpReply reply, boolean contentSeen) {
-      Classification found = connection.classify(reply);
-      return contentSeen
-              && found.action() == ReplyAction.PAUSE_SOURCE
-              && found.basis() != Classification.Basis.OWN_RULE
-              && !pooled.siteSource().source().isNamedIn(reply, connection.localAddress())
-          ? found.withAction(reply.permanent() ? ReplyAction.BOUNCE : ReplyAction.DEFER)
-          : found;
+    /** Returns the recipients for which there is no other source. */
+    private List<ActiveClaim> switchSource(List<ActiveClaim> recipients, PendingOutcomes outcomes) {
+      synchronized (lock) {
+        return connections.switchSource(pooled, recipients, System.nanoTime(), outcomes);
+      }
     }
 
     private void defer(

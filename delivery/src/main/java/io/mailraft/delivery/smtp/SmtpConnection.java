@@ -22,6 +22,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +49,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private final String hostName;
   private final String localAddress;
   private final String source;
+  private final List<String> sourceNames;
   private final String host;
   private final AttemptTimer attemptTimer;
   private final ReceiverSettings settings;
@@ -89,6 +91,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     InetSocketAddress local = (InetSocketAddress) channel.localAddress();
     this.localAddress = local.getAddress().getHostAddress();
     this.source = origin.recordedAs(localAddress);
+    this.sourceNames = origin.names(local.getAddress());
     this.host = hostName + " [" + HostAddressResolver.text(remote.getAddress()) + "]";
     this.attemptTimer = attemptTimer;
     attemptTimer.onPolicy(tlsPolicy.reason());
@@ -98,6 +101,11 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   /** Returns the category and action of a refusal of this host. */
   public Classification classify(SmtpReply reply) {
     return classifier.classify(hostName, reply);
+  }
+
+  /** Returns the names by which a reply can refer to the source. */
+  List<String> sourceNames() {
+    return sourceNames;
   }
 
   public Channel channel() {

@@ -10,6 +10,7 @@ import io.mailraft.delivery.DsnParameters;
 import io.mailraft.delivery.LeaseCheck;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
+import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.reply.Classification;
@@ -157,12 +158,8 @@ public final class SmtpTransaction<R extends Recipient>
     /** Called when the host has accepted the message for these recipients. */
     void onDelivered(List<R> recipients, SmtpReply reply);
 
-    /**
-     * Called when the host has refused recipients.
-     *
-     * @param contentSeen whether the host had received the content
-     */
-    void onRefused(List<R> recipients, SmtpReply reply, boolean contentSeen);
+    /** Called when the host has refused recipients. */
+    void onRefused(List<R> recipients, SmtpReply reply);
 
     /** Called when this node cannot send the content of the message. */
     void onUnsendable(List<R> recipients, SmtpReply reason);
@@ -399,7 +396,8 @@ public final class SmtpTransaction<R extends Recipient>
   }
 
   @Override
-  public void onReply(SmtpReply reply) {
+  public void onReply(SmtpReply received) {
+    SmtpReply reply = received.code() < 400 ? received : received.in(answered());
     switch (state) {
       case ENVELOPE -> {
         if (reply.closing()) {
@@ -431,6 +429,28 @@ public final class SmtpTransaction<R extends Recipient>
       }
       case OVER -> connection.protocolError("sent an unexpected reply");
     }
+  }
+
+  /** Returns what the next reply answers. */
+  private ReplyContext answered() {
+    if (state != State.ENVELOPE) {
+      return replyContext(ReplyContext.Stage.CONTENT, accepted);
+    }
+    if (repliesRead == 0) {
+      return replyContext(ReplyContext.Stage.MAIL, List.of());
+    }
+    return repliesRead <= recipients.size()
+        ? replyContext(ReplyContext.Stage.RCPT, List.of(recipients.get(repliesRead - 1)))
+        : replyContext(ReplyContext.Stage.DATA, accepted);
+  }
+
+  private ReplyContext replyContext(ReplyContext.Stage stage, List<R> concerned) {
+    return new ReplyContext(
+        stage,
+        concerned.stream().map(recipient -> recipient.claim().recipient()).toList(),
+        List.of(sender, message.sender()),
+        List.of(recipients.getFirst().claim().dsn().envelopeId()),
+        connection.sourceNames());
   }
 
   private void onEnvelope(SmtpReply reply) {
@@ -501,12 +521,12 @@ public final class SmtpTransaction<R extends Recipient>
       useAnotherConnection(List.of(recipient), reply);
     } else {
       decided = true;
-      listener.onRefused(List.of(recipient), reply, false);
+      listener.onRefused(List.of(recipient), reply);
     }
   }
 
   private void refuseUnclear() {
-    unclear.forEach((refused, reply) -> listener.onRefused(List.of(refused), reply, false));
+    unclear.forEach((refused, reply) -> listener.onRefused(List.of(refused), reply));
     unclear.clear();
   }
 
@@ -547,7 +567,7 @@ public final class SmtpTransaction<R extends Recipient>
     } else if (messagesBefore > 0) {
       useAnotherConnection(some, reply);
     } else if (some.size() == 1 && isRefusalOfOne(reply)) {
-      listener.onRefused(some, reply, false);
+      listener.onRefused(some, reply);
     } else {
       defer(some, reply);
     }
@@ -593,7 +613,7 @@ public final class SmtpTransaction<R extends Recipient>
     } else if (messagesBefore > 0 && limit(reply) == HostLimit.MESSAGES) {
       useAnotherConnection(accepted, reply);
     } else if (!splitsRecipients(reply)) {
-      refuse(accepted, reply, true);
+      refuse(accepted, reply);
     }
     end(reply);
   }
@@ -622,20 +642,16 @@ public final class SmtpTransaction<R extends Recipient>
     if (mayBeExhausted(reply)) {
       useAnotherConnection(affected, reply);
     } else {
-      refuse(affected, reply, false);
+      refuse(affected, reply);
     }
   }
 
-  /**
-   * Handles a final refusal of recipients.
-   *
-   * @param seenContent whether the host had received the content
-   */
-  private void refuse(List<R> affected, SmtpReply reply, boolean seenContent) {
+  /** Handles a final refusal of recipients. */
+  private void refuse(List<R> affected, SmtpReply reply) {
     if (limit(reply).isOfTransaction() && (affected.size() > 1 || !isRefusalOfOne(reply))) {
       defer(affected, reply);
     } else {
-      listener.onRefused(affected, reply, seenContent);
+      listener.onRefused(affected, reply);
     }
   }
 
@@ -643,8 +659,8 @@ public final class SmtpTransaction<R extends Recipient>
    * Returns whether a reply to a single recipient is a permanent refusal, although its text
    * mentions a number of recipients.
    */
-  private static boolean isRefusalOfOne(SmtpReply reply) {
-    return reply.permanent() && !reply.lines().getFirst().contains("5.5.3");
+  private boolean isRefusalOfOne(SmtpReply reply) {
+    return reply.permanent() && !connection.classify(reply).text().contains("5.5.3");
   }
 
   /** Defers recipients because of a limit of the host. No other host is tried. */
@@ -713,7 +729,7 @@ public final class SmtpTransaction<R extends Recipient>
       if (recipient.mayRetryOnNewConnection()) {
         retries.add(recipient);
       } else {
-        refuse(List.of(recipient), reply, false);
+        refuse(List.of(recipient), reply);
       }
     }
   }
@@ -944,7 +960,7 @@ public final class SmtpTransaction<R extends Recipient>
     }
     Optional<SmtpReply> refusal = mailRefusal.or(() -> lastReply);
     if (refusal.isPresent()) {
-      refuse(left, refusal.get(), was != State.ENVELOPE);
+      refuse(left, refusal.get());
     } else {
       listener.onLost(left, reason);
     }

@@ -81,7 +81,7 @@ class RuleClassifierTest {
     long start = thread.getCurrentThreadCpuTime();
     for (int i = 0; i < 200; i++) {
       String text = "550 " + i + " url q".repeat(170);
-      assertThat(rules.classify("mx.example.net", text, true).category())
+      assertThat(rules.match("mx.example.net", text).meaning().category())
           .isEqualTo(ReplyCategory.OTHER);
     }
     // A reply is classified on an event loop. 17 ms for each would block other deliveries.

@@ -7,7 +7,6 @@ import io.mailraft.config.PoolSource;
 import io.mailraft.config.ZonePool.Ipv6;
 import io.mailraft.config.ZonePool.PoolHash;
 import io.mailraft.delivery.Rig;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.ZoneAssignment;
 import java.net.InetAddress;
 import java.util.HashMap;
@@ -225,9 +224,9 @@ class SourcePoolTest {
             Optional.empty(),
             Optional.of(InetAddress.ofLiteral("192.0.2.7")));
     Source source = Source.of(behindNat, "mx.example");
-    SmtpReply listed = SmtpReply.of(554, "5.7.1", "Client host [192.0.2.7] blocked");
-    assertThat(source.isNamedIn(listed, "10.0.0.7")).isTrue();
-    assertThat(source.isNamedIn(SmtpReply.of(554, "5.7.1", "Blocked"), "10.0.0.7")).isFalse();
+    assertThat(source.names(InetAddress.ofLiteral("10.0.0.7")))
+        .containsExactly("10.0.0.7", "192.0.2.7", "mx.example");
+    assertThat(source.names(InetAddress.ofLiteral("2001:db8::7"))).contains("2001:db8::7");
   }
 
   @Test

@@ -5,12 +5,16 @@ import io.mailraft.api.admin.TestReplyRequest;
 import io.mailraft.api.admin.TestReplyResponse;
 import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigException;
+import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.RuleClassifier;
+import java.util.List;
 
 /** Handler of {@code mailraft config test-reply}. */
 final class ReplyRpc {
+  private static final int ADDRESS_CHARS_MAX = 320;
+
   private final RuleClassifier classifier;
 
   ReplyRpc(RuleClassifier classifier) {
@@ -30,14 +34,30 @@ final class ReplyRpc {
               ? classifier
               : classifier.with(
                   ClusterDocumentYaml.parse(request.getYaml(), "cluster document").replies());
-      Classification found = used.classify(request.getHost(), reply);
+      ReplyContext context =
+          new ReplyContext(
+              ReplyContext.Stage.RCPT,
+              List.of(address(request.getRecipient())),
+              List.of(address(request.getSender())),
+              List.of(),
+              List.of());
+      Classification found = used.classify(request.getHost(), reply.in(context));
       return TestReplyResponse.newBuilder()
           .setCategory(found.category().id())
           .setAction(found.action().id())
           .setRule(found.rule())
+          .setText(found.text())
           .build();
     } catch (IllegalArgumentException | ConfigException e) {
       throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException();
     }
+  }
+
+  private static String address(String text) {
+    if (text.length() > ADDRESS_CHARS_MAX) {
+      throw new IllegalArgumentException(
+          "an address has " + text.length() + " characters; the limit is " + ADDRESS_CHARS_MAX);
+    }
+    return text;
   }
 }

@@ -149,7 +149,14 @@ public final class RecipientProbe {
           new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
       case Outcome.Expired(var _, String reply, String source, String host, var details, var _) ->
           new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
-      case Outcome.Bounced(var _, String reply, String source, String host, var details, var _) ->
+      case Outcome.Bounced(
+              var _,
+              String reply,
+              String source,
+              String host,
+              var details,
+              var _,
+              var _) ->
           new Result(Decision.REFUSED, zone, mx, reply, source, host, details);
       case Outcome.Returned returned ->
           new Result(Decision.NOT_ATTEMPTED, zone, mx, returned.reply(), "", "", Optional.empty());

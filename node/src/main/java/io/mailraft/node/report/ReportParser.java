@@ -1,5 +1,8 @@
 package io.mailraft.node.report;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.api.log.ReportKind;
@@ -28,8 +31,8 @@ import java.util.Set;
 /**
  * Parser of delivery status notifications (RFC 3464, RFC 6533) and feedback reports (RFC 5965).
  *
- * <p>Real reports lack fields and parts, so each field is optional. The recipient is not read,
- * because the address of the report identifies the delivery.
+ * <p>Real reports lack fields and parts, so each field is optional. The address of the report
+ * identifies the delivery. Its final recipient can be another one, like a member of a list.
  */
 final class ReportParser {
   private static final int TEXT_CHARS_MAX = 900;
@@ -225,7 +228,21 @@ final class ReportParser {
     return new ParsedReport(
         action.equals("failed") ? ReportKind.BOUNCE_REPORT : ReportKind.OTHER_REPORT,
         limited(remote.isEmpty() ? withoutType(first(message, "Reporting-MTA")) : remote),
-        limited(action.equals("failed") ? reply.strip() : action + ": " + reply.strip()));
+        limited(action.equals("failed") ? reply.strip() : action + ": " + reply.strip()),
+        action.equals("failed") && !status.startsWith("4") && !diagnostic.startsWith("4")
+            ? limited(finalRecipient(recipient))
+            : "");
+  }
+
+  /** Returns the address that a host tried last. Sendmail has a field of its own for aliases. */
+  private static String finalRecipient(InternetHeaders recipient) {
+    String actual = first(recipient, "X-Actual-Recipient");
+    String address = withoutType(actual.isEmpty() ? first(recipient, "Final-Recipient") : actual);
+    boolean bracketed = address.startsWith("<") && address.endsWith(">");
+    // The fields were decoded byte by byte; RFC 6533 allows UTF-8.
+    return new String(
+        (bracketed ? address.substring(1, address.length() - 1) : address).getBytes(ISO_8859_1),
+        UTF_8);
   }
 
   private static ParsedReport feedback(InternetHeaders fields) {

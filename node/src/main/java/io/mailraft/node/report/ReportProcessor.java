@@ -140,7 +140,7 @@ public final class ReportProcessor {
                         ReportKind.OTHER_REPORT,
                         "",
                         ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
-    recorder.record(subject.get().message(), subject.get().delivery(), read);
+    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read);
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
     return next.isPresent() ? forward(next.get(), envelope, upload) : subject.get().message().id();
   }

@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.config.AsciiCase;
+import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.node.suppression.AutomaticSuppression;
 import io.mailraft.queue.ListedDelivery;
@@ -48,16 +52,24 @@ public final class ReportRecorder {
    */
   public void complaint(MessageSummary message, ListedDelivery delivery, String reason)
       throws QueueException {
-    record(message, delivery, new ParsedReport(ReportKind.COMPLAINT_REPORT, "", reason));
+    record(message, delivery, "", new ParsedReport(ReportKind.COMPLAINT_REPORT, "", reason));
   }
 
-  void record(MessageSummary message, ListedDelivery delivery, ParsedReport report)
+  /**
+   * @param returnPath address to which the report was sent; empty if it did not arrive by mail
+   */
+  void record(
+      MessageSummary message, ListedDelivery delivery, String returnPath, ParsedReport report)
       throws QueueException {
-    ReplyCategory category =
+    String recipient = delivery.delivery().getAddress();
+    Optional<Classification> refusal =
         report.kind() == ReportKind.BOUNCE_REPORT
-            ? ReplyCategories.stored(
-                classifier.classify(report.host(), reply(report.reply())).category())
-            : ReplyCategory.REPLY_CATEGORY_UNSPECIFIED;
+            ? Optional.of(classify(report, message.envelope(), recipient, returnPath))
+            : Optional.empty();
+    ReplyCategory category =
+        refusal
+            .map(found -> ReplyCategories.stored(found.category()))
+            .orElse(ReplyCategory.REPLY_CATEGORY_UNSPECIFIED);
     boolean known =
         queue.addReport(
             AddReport.newBuilder()
@@ -70,7 +82,6 @@ public final class ReportRecorder {
                 .setToken(token(report))
                 .build());
     String id = message.id().toString();
-    String recipient = delivery.delivery().getAddress();
     LOG.info(
         "report received kind={} id={} seq={} recipient={} host={} category={} text=\"{}\"{}",
         report.kind(),
@@ -82,15 +93,38 @@ public final class ReportRecorder {
         report.reply(),
         known ? "" : ", timeline deleted");
     String account = MessageOwner.userName(message.envelope());
+    boolean unknown =
+        isFinalRecipient(delivery, report)
+            && refusal.filter(found -> found.unknownRecipients().contains(recipient)).isPresent();
     Optional<Suppression> entry =
         report.kind() == ReportKind.COMPLAINT_REPORT
             ? suppression.complaint(recipient, account, id)
-            : category == ReplyCategory.RECIPIENT_UNKNOWN
-                ? suppression.unknownRecipient(recipient, account, id)
-                : Optional.empty();
+            : unknown ? suppression.unknownRecipient(recipient, account, id) : Optional.empty();
     if (entry.isPresent()) {
       suppression.add(List.of(entry.get()));
     }
+  }
+
+  /** Classifies a bounce like the reply to RCPT for its final recipient. */
+  private Classification classify(
+      ParsedReport report, Envelope envelope, String recipient, String returnPath) {
+    ReplyContext context =
+        new ReplyContext(
+            ReplyContext.Stage.RCPT,
+            List.of(recipient, report.finalRecipient()),
+            List.of(envelope.getSender(), returnPath),
+            List.of(envelope.getEnvelopeId()),
+            List.of());
+    return classifier.classify(report.host(), reply(report.reply()).in(context));
+  }
+
+  /** Returns whether a report is about the recipient itself, whose domain can have A-labels. */
+  private static boolean isFinalRecipient(ListedDelivery delivery, ParsedReport report) {
+    String address = delivery.delivery().getAddress();
+    String withALabels =
+        address.substring(0, address.lastIndexOf('@') + 1) + delivery.delivery().getDomain();
+    return AsciiCase.equal(report.finalRecipient(), address)
+        || AsciiCase.equal(report.finalRecipient(), withALabels);
   }
 
   /** Returns the reply of a bounce, which can begin with an enhanced code only. */

@@ -1,6 +1,7 @@
 package io.mailraft.node.suppression;
 
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.DomainName;
 import io.mailraft.config.ReplyCategory;
 import io.mailraft.config.SuppressionSettings;
 import io.mailraft.delivery.Claim;
@@ -96,9 +97,7 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
   }
 
   private void note(Outcome outcome) {
-    if (!(outcome instanceof Outcome.Bounced bounced)
-        || bounced.category() != ReplyCategory.RECIPIENT_UNKNOWN
-        || bounced.host().isEmpty()) {
+    if (!(outcome instanceof Outcome.Bounced bounced) || !bounced.addressUnknown()) {
       return;
     }
     Claim claim = bounced.claim();
@@ -117,6 +116,10 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
    * @param message id of the message that was returned
    */
   public Optional<Suppression> unknownRecipient(String recipient, String account, String message) {
+    // The host has refused this spelling. The entry would stop mail to the usual one.
+    if (DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1))) {
+      return Optional.empty();
+    }
     return settings
         .get()
         .unknownRecipients()

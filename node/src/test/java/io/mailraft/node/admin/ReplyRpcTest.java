@@ -38,4 +38,18 @@ final class ReplyRpcTest {
     assertThatThrownBy(() -> test("550 No", "", "replies: [{ match: '(' }]"))
         .hasMessageContaining("is not a valid RE2 expression");
   }
+
+  @Test
+  void the_recipient_is_replaced_before_rules_are_tried() {
+    TestReplyResponse tried =
+        rpc.handle(
+            TestReplyRequest.newBuilder()
+                .setReply("552 5.2.2 Mailbox full: ink")
+                .setHost("mx1.example.net")
+                .setRecipient("ink@example.net")
+                .setYaml(YAML)
+                .build());
+    assertThat(tried.getAction()).isEqualTo("bounce");
+    assertThat(tried.getText()).isEqualTo("552 5.2.2 mailbox full: <address>");
+  }
 }

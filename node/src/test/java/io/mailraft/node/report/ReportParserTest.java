@@ -45,7 +45,7 @@ final class ReportParserTest {
                 report(
                     "message/delivery-status",
                     "\nFinal-Recipient: rfc822;a@example.net\nAction: Failed\nStatus: 5.2.2 (full)")))
-        .contains(new ParsedReport(ReportKind.BOUNCE_REPORT, "", "5.2.2"));
+        .contains(new ParsedReport(ReportKind.BOUNCE_REPORT, "", "5.2.2", "a@example.net"));
   }
 
   @Test
@@ -67,7 +67,10 @@ final class ReportParserTest {
                     Diagnostic-Code: smtp;550 no such user""")))
         .contains(
             new ParsedReport(
-                ReportKind.BOUNCE_REPORT, "list.example.net", "5.1.1 550 no such user"));
+                ReportKind.BOUNCE_REPORT,
+                "list.example.net",
+                "5.1.1 550 no such user",
+                "b@example.net"));
   }
 
   @Test

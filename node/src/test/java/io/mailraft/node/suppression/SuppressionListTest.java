@@ -192,7 +192,13 @@ class SuppressionListTest {
 
   private static Outcome bounce(String recipient, ReplyCategory category, String host) {
     return new Outcome.Bounced(
-        claim(recipient), "550 5.1.1 No such user", "", host, Optional.empty(), category);
+        claim(recipient),
+        "550 5.1.1 No such user",
+        "",
+        host,
+        Optional.empty(),
+        category,
+        category == ReplyCategory.RECIPIENT_UNKNOWN && !host.isEmpty());
   }
 
   @Test

@@ -1,0 +1,130 @@
+package io.mailraft.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.config.ClusterDocumentYaml;
+import io.mailraft.config.ReplyCategory;
+import io.mailraft.delivery.reply.RefusalListener.Refusal;
+import io.mailraft.delivery.reply.ShippedRules;
+import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.SmtpSink;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One recipient decides nothing about the mail of others. */
+class OneRecipientTest {
+  private static final String A = "127.0.3.11";
+  private static final String B = "127.0.3.12";
+  private static final String LISTED = "554 5.7.1 Listed in an RBL";
+
+  /** Refuses all recipients but good@; {@code {}} in the reply stands for the recipient. */
+  private static SmtpSink refusing(String reply) throws IOException {
+    SinkScript script =
+        point ->
+            point.stage() == SessionStage.RCPT && !point.argument().startsWith("good@")
+                ? SinkAction.reply(reply.replace("{}", point.argument()))
+                : SinkAction.PROCEED;
+    return SmtpSink.start(SmtpSink.Options.of(message -> {}).withScript(script));
+  }
+
+  private static Outcome send(Rig rig, String recipient) throws InterruptedException {
+    return rig.deliver(rig.message(recipient)).getFirst();
+  }
+
+  private static void assertOtherMailFlows(Rig rig) throws InterruptedException {
+    assertThat(send(rig, "good@to.example")).isInstanceOf(Outcome.Delivered.class);
+    assertThat(rig.engine.sites("default"))
+        .noneMatch(site -> site.phase() instanceof SiteStatus.Blocklisted);
+    assertThat(rig.refusals).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rbl=x", "throttle=x", "\"client host " + A + " blocked using x\""})
+  void an_unknown_recipient_with_words_of_a_block_bounces(String local) throws Exception {
+    try (SmtpSink sink = refusing("550 5.1.1 <{}>: Recipient address rejected: User unknown");
+        Rig rig = Rig.to(sink.port()).pool(A, B).start()) {
+      assertThat(send(rig, local + "@to.example"))
+          .isInstanceOfSatisfying(
+              Outcome.Bounced.class,
+              bounced -> assertThat(bounced.category()).isEqualTo(ReplyCategory.RECIPIENT_UNKNOWN));
+      assertOtherMailFlows(rig);
+    }
+  }
+
+  @Test
+  void one_mailbox_pauses_no_source_however_often_it_is_refused() throws Exception {
+    try (SmtpSink sink = refusing(LISTED);
+        Rig rig = Rig.to(sink.port()).pool(A, B).start()) {
+      for (String local : List.of("ada", "ada", "ADA", "ada+1", "ada+2")) {
+        assertThat(send(rig, local + "@to.example")).isInstanceOf(Outcome.Deferred.class);
+      }
+      assertOtherMailFlows(rig);
+    }
+  }
+
+  @Test
+  void a_rule_of_the_operator_pauses_no_source_for_one_recipient() throws Exception {
+    try (SmtpSink sink = refusing("550 Not today");
+        Rig rig = Rig.to(sink.port()).pool(A, B).start()) {
+      String document = "zones: { default: {} }\nreplies: [{ match: today, action: pause_source }]";
+      rig.classifier.use(
+          ClusterDocumentYaml.parse(document, "test").replies(), ShippedRules.NEWEST);
+      assertThat(send(rig, "ada@to.example")).isInstanceOf(Outcome.Deferred.class);
+      assertOtherMailFlows(rig);
+    }
+  }
+
+  @Test
+  void three_recipients_in_a_row_pause_the_source() throws Exception {
+    try (SmtpSink sink = refusing(LISTED);
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      for (String local : List.of("a", "b", "good", "c", "d")) {
+        var _ = send(rig, local + "@to.example");
+      }
+      assertThat(rig.refusals).isEmpty();
+      assertThat(send(rig, "e@to.example")).isInstanceOf(Outcome.Deferred.class);
+      assertThat(rig.refusals).hasSize(1);
+      assertThat(send(rig, "good@to.example").reply()).contains("All sources are blocklisted");
+    }
+  }
+
+  @Test
+  void a_host_that_is_listed_next_to_those_of_a_large_receiver_speaks_only_for_itself()
+      throws Exception {
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = refusing("554 5.7.1 Client host blocked using zen.spamhaus.org");
+        Rig rig = Rig.byMx(sink.port(), dns.port()).start()) {
+      dns.mx("to.example", 10, "mx.stranger.example")
+          .mx("to.example", 20, "a.large.example")
+          .address("mx.stranger.example", "127.0.0.1");
+      assertThat(send(rig, "ada@to.example")).isInstanceOf(Outcome.Deferred.class);
+      assertThat(rig.refusals)
+          .extracting(Refusal::site)
+          .containsExactly("mx.stranger.example:" + sink.port());
+    }
+  }
+
+  @Test
+  void hosts_with_the_same_hash_code_are_different_sites() throws Exception {
+    assertThat("an".hashCode()).isEqualTo("c0".hashCode());
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = refusing("554 5.7.1 Client host blocked using zen.spamhaus.org");
+        Rig rig = Rig.byMx(sink.port(), dns.port()).start()) {
+      for (String name : List.of("an", "c0")) {
+        String domain = name + ".example";
+        dns.mx(domain, 10, "mx." + domain)
+            .mx(domain, 20, "a".repeat(60) + ".large.example")
+            .mx(domain, 20, "b".repeat(60) + ".large.example")
+            .address("mx." + domain, "127.0.0.1");
+      }
+      assertThat(send(rig, "ada@an.example")).isInstanceOf(Outcome.Deferred.class);
+      assertThat(send(rig, "good@c0.example")).isInstanceOf(Outcome.Delivered.class);
+    }
+  }
+}
