@@ -130,37 +130,7 @@ final class LocalPeer implements PeerService {
       Shard.check(record);
       return;
     }
-    switch (record.getKindCase()) {
-      case JOIN_NODE, RENEW, SET_DOCUMENT, SUSPEND_ZONE, RESUME_ZONE -> {}
-      case WRITE_ENTRIES -> KeyValueStore.check(record.getWriteEntries());
-      case STORE_MESSAGE,
-          STORE_CHUNK,
-          DROP_UPLOADS,
-          CLAIM,
-          OUTCOMES,
-          RETURN_CLAIMS,
-          RELEASE,
-          FENCE,
-          FORGET_KEYS,
-          ORDER,
-          REROUTE,
-          TRIM_HISTORY,
-          EXPIRE,
-          EXPIRY_CHECK,
-          CLOSE_NOTIFICATION,
-          DELAY_CHECK,
-          CLUSTER_EVENT,
-          REPORT,
-          RESCHEDULE,
-          EXPIRE_LEASE,
-          GRANT_SLOTS,
-          GRANT_QUOTA,
-          CHECKSUM,
-          RAISE_LEVEL,
-          KIND_NOT_SET ->
-          throw new IllegalArgumentException(
-              "the control group does not accept proposed records of kind " + record.getKindCase());
-    }
+    ControlRecordValidator.check(record);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.mailraft.api.log.JoinNode;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.RaiseLevel;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.WriteEntries;
 import io.mailraft.api.stored.StoredNode;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.SlotTable;
@@ -514,5 +515,18 @@ public final class ControlStateMachine implements ReplicatedState {
             .setAddresses(node.addresses())
             .build()
             .toByteArray());
+  }
+
+  /**
+   * Parses the values that apply would parse, without an effect on any replica.
+   *
+   * @throws ApplyException if a value is malformed
+   */
+  public static void parseValues(WriteEntries write) {
+    ControlStateMachine empty = new ControlStateMachine();
+    for (CachedEntries<?, ?, ?> cached :
+        List.of(empty.suspendedTargets, empty.actions, empty.drains, empty.members)) {
+      var _ = cached.apply(write);
+    }
   }
 }

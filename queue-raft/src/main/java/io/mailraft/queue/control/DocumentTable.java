@@ -5,6 +5,8 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -17,9 +19,6 @@ import java.util.Optional;
 final class DocumentTable {
   private DocumentRow current = new DocumentRow(ClusterDocument.NONE, 0);
 
-  /** Oldest version that may have a row. */
-  private long oldest;
-
   ClusterDocument document() {
     return current.document();
   }
@@ -29,15 +28,6 @@ final class DocumentTable {
         view.get(DocumentRow.TABLE, DocumentRow.PRESENT)
             .map(DocumentRow::of)
             .orElseGet(() -> new DocumentRow(ClusterDocument.NONE, 0));
-    oldest = document().version();
-    view.scan(
-        DocumentRow.TABLE,
-        DocumentRow.FIRST_PAST,
-        DocumentRow.PAST_END,
-        (key, value) -> {
-          oldest = DocumentRow.of(value).document().version();
-          return false;
-        });
   }
 
   /**
@@ -91,10 +81,8 @@ final class DocumentTable {
     DocumentRow row = row(version, record, millis);
     if (version > document().version()) {
       current = row;
-      oldest = version;
       batch.put(DocumentRow.TABLE, DocumentRow.PRESENT, row.bytes());
     } else if (version < document().version()) {
-      oldest = Math.min(oldest, version);
       batch.put(DocumentRow.TABLE, DocumentRow.past(version), row.bytes());
     }
     return new ApplyResult.Accepted(at.index(), version);
@@ -111,12 +99,21 @@ final class DocumentTable {
         && row.filter(found -> found.token() == record.getToken()).isPresent();
   }
 
-  /** Removes old versions by number, because a scan does not see changes of the current batch. */
+  /** Removes old versions by a scan, because restored ones can have gaps of any size. */
   private void trim(long keep, Batch batch) {
     long first = Math.max(1, document().version() - keep + 1);
-    for (long version = Math.max(1, oldest); version < first; version++) {
+    List<byte[]> keys = new ArrayList<>();
+    batch.scan(
+        DocumentRow.TABLE,
+        DocumentRow.FIRST_PAST,
+        DocumentRow.past(first),
+        (key, _) -> keys.add(key));
+    keys.forEach(key -> batch.delete(DocumentRow.TABLE, key));
+    // A scan does not see the rows that the current batch has written. They are the newest ones.
+    for (long version = first - 1;
+        batch.contains(DocumentRow.TABLE, DocumentRow.past(version));
+        version--) {
       batch.delete(DocumentRow.TABLE, DocumentRow.past(version));
     }
-    oldest = Math.max(oldest, first);
   }
 }

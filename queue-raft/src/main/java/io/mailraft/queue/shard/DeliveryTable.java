@@ -691,7 +691,7 @@ final class DeliveryTable {
         StoredEvent.newBuilder()
             .setReply(report.getText())
             .setHost(report.getHost())
-            .setCategory(report.getCategory());
+            .setCategoryValue(report.getCategoryValue());
     byte[] key = ShardKeys.delivery(delivery);
     byte[] row =
         before.toBuilder()

@@ -122,8 +122,8 @@ final class RecordValidator {
         || outcome.getKind() == OutcomeKind.UNRECOGNIZED) {
       throw new IllegalArgumentException("unknown kind of outcome: " + outcome.getKindValue());
     }
-    if (outcome.getNextZone().length() > REASON_MAX) {
-      throw new IllegalArgumentException("name of the next zone is too long");
+    if (outcome.getNextZone().length() > REASON_MAX || outcome.getNextZone().indexOf('\0') >= 0) {
+      throw new IllegalArgumentException("name of the next zone is too long or contains NUL");
     }
     if (!StoredTexts.fits(outcome, StoredTexts.OUTCOME_CHARS_MAX)) {
       throw new IllegalArgumentException(
