@@ -49,6 +49,9 @@ final class YamlText {
   /** Maximum nesting depth. The known keys need seven levels. */
   static final int DEPTH_MAX = 10;
 
+  /** Limit of keys and values together. Each one needs some hundred bytes of heap. */
+  static final int NODES_MAX = 500_000;
+
   /** Maximum length of a single value, in characters. */
   static final int SCALAR_CHARS_MAX = 4096;
 
@@ -101,7 +104,7 @@ final class YamlText {
       return Optional.empty();
     }
     String body = withoutMark(text);
-    LoadSettings settings = settings(problems.source());
+    LoadSettings settings = settings(problems.source(), body);
     try {
       return isPlain(body, settings, problems)
           ? new Compose(settings).composeString(body)
@@ -124,8 +127,13 @@ final class YamlText {
   /**
    * @param label name of the text in marks
    */
-  private static LoadSettings settings(String label) {
-    return LoadSettings.builder().setLabel(label).setCodePointLimit(TEXT_CHARS_MAX + 1).build();
+  private static LoadSettings settings(String label, String text) {
+    // The reader copies the current token each time that it fills its buffer.
+    return LoadSettings.builder()
+        .setLabel(label)
+        .setBufferSize(text.length() + 1)
+        .setCodePointLimit(TEXT_CHARS_MAX + 1)
+        .build();
   }
 
   /** Returns the text without its byte order mark. All marks count from there. */
@@ -135,12 +143,13 @@ final class YamlText {
 
   /** Returns the parser's events of a text that {@link #compose} accepts. Parses lazily. */
   static Iterable<Event> events(String text) {
-    return new Parse(settings("text")).parseString(text);
+    return new Parse(settings("text", text)).parseString(text);
   }
 
   private static boolean isPlain(String text, LoadSettings settings, ConfigProblems problems) {
     int depth = 0;
     int documents = 0;
+    int nodes = 0;
     for (Event event : new Parse(settings).parseString(text)) {
       int line = event.getStartMark().map(YamlText::line).orElse(1);
       if (event instanceof DocumentStartEvent && ++documents > 1) {
@@ -150,6 +159,10 @@ final class YamlText {
       if (event instanceof AliasEvent
           || (event instanceof NodeEvent node && node.getAnchor().isPresent())) {
         problems.add(line, "anchors (&) and aliases (*) are not supported; write the value out");
+        return false;
+      }
+      if (event instanceof NodeEvent && ++nodes > NODES_MAX) {
+        problems.add(line, "more than " + NODES_MAX + " keys and values");
         return false;
       }
       if (event instanceof CollectionStartEvent start) {

@@ -359,4 +359,12 @@ final class ClusterDocumentYamlTest {
     zones.clear();
     assertThat(settings.zones().keySet()).containsExactlyElementsOf(names);
   }
+
+  @Test
+  void i13_a_text_with_too_many_values_is_refused() {
+    String text = "zones: [" + "a,".repeat(YamlText.NODES_MAX) + "]";
+    assertThatExceptionOfType(ConfigException.class)
+        .isThrownBy(() -> ClusterDocumentYaml.read(text, "f"))
+        .withMessage("f:1: more than 500000 keys and values");
+  }
 }

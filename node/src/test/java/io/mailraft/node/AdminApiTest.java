@@ -340,4 +340,17 @@ class AdminApiTest {
       return lines.filter(line -> line.startsWith("data:")).findFirst().orElseThrow();
     }
   }
+
+  @Test
+  void i13_a_body_with_very_many_or_deeply_nested_values_is_refused_before_it_is_parsed()
+      throws Exception {
+    String path = "/v1/admin/suspensions";
+    String many = "{\"a\":[" + "{},".repeat(100_000) + "{}]}";
+    assertProblem(
+        call("sender", "POST", path, many), 400, "InvalidArgument", "more than 100000 values");
+    String deep = "{\"a\":" + "[".repeat(40) + "]".repeat(40) + "}";
+    assertProblem(call("sender", "POST", path, deep), 400, "InvalidArgument", "levels of nesting");
+    String text = "{\"reason\":\"\\\"" + "[,".repeat(100_001) + "\"}";
+    assertProblem(call("sender", "POST", path, text), 403, "PermissionDenied", "role");
+  }
 }

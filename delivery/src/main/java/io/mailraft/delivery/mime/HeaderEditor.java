@@ -65,8 +65,12 @@ public final class HeaderEditor {
     start = 0;
     while (start < section.length) {
       int end = lineEnd(section, start);
+      int textEnd = end;
+      while (textEnd > start && isBlank(section[textEnd - 1])) {
+        textEnd--;
+      }
       while (end - start > LINE_BYTES_MAX) {
-        int blank = blank(section, start, end);
+        int blank = blank(section, start, textEnd);
         if (blank < 0) {
           break;
         }
@@ -95,14 +99,10 @@ public final class HeaderEditor {
    * Returns the last position up to the limit at which the line can be folded, or else the first
    * one after it; -1 if there is none. Text must remain before and after it.
    */
-  private static int blank(byte[] section, int start, int end) {
+  private static int blank(byte[] section, int start, int textEnd) {
     int first = start;
-    while (first < end && section[first] != ':' && section[first] > ' ') {
+    while (first < textEnd && section[first] != ':' && section[first] > ' ') {
       first++;
-    }
-    int textEnd = end;
-    while (textEnd > start && isBlank(section[textEnd - 1])) {
-      textEnd--;
     }
     // After the name of the field or the blanks at the begin of a continuation line.
     int textStart = first + 1;

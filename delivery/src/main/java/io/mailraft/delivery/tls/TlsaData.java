@@ -4,8 +4,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Certificate association of a TLSA record (RFC 6698 2.1).
@@ -51,13 +53,15 @@ public record TlsaData(int usage, int selector, int matching, String data) {
    */
   static List<TlsaData> usable(List<TlsaData> all) {
     List<TlsaData> usable = all.stream().filter(TlsaData::isUsable).distinct().toList();
+    Map<List<Integer>, Integer> strongest = new HashMap<>();
+    usable.forEach(one -> strongest.merge(one.kind(), one.matching, Math::max));
     return usable.stream()
-        .filter(one -> one.matching == 0 || usable.stream().noneMatch(one::isWeakerThan))
+        .filter(one -> one.matching == 0 || one.matching == strongest.getOrDefault(one.kind(), 0))
         .toList();
   }
 
-  private boolean isWeakerThan(TlsaData other) {
-    return other.usage == usage && other.selector == selector && other.matching > matching;
+  private List<Integer> kind() {
+    return List.of(usage, selector);
   }
 
   boolean matches(X509Certificate certificate) throws CertificateEncodingException {

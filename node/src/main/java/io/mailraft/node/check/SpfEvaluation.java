@@ -166,7 +166,9 @@ final class SpfEvaluation {
   }
 
   private String expand(String text, String domain) throws SpfException {
-    return macros.expand(text, domain, () -> clientName(domain));
+    // A text can repeat the macro p thousands of times, and each name costs several lookups.
+    String clientName = AsciiCase.lower(text).contains("%{p") ? clientName(domain) : "";
+    return macros.expand(text, domain, clientName);
   }
 
   /** Returns the addresses of a name that belong to the address family of the client. */

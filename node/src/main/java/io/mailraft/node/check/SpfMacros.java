@@ -23,18 +23,13 @@ record SpfMacros(InetAddress client, String sender, String helo) {
       Pattern.compile("%(?:\\{([a-zA-Z])([0-9]*)([rR]?)([-.+,/_=]*)}|([%_-]))");
   private static final int NAME_CHARS_MAX = 253;
 
-  /** Returns the validated name of the client for the macro {@code p}. */
-  @FunctionalInterface
-  interface ClientName {
-    String get() throws SpfException;
-  }
-
   /**
    * Expands a domain. A result that is too long loses labels on its left side.
    *
    * @param domain current domain
+   * @param clientName validated name of the client, for the macro {@code p}
    */
-  String expand(String text, String domain, ClientName clientName) throws SpfException {
+  String expand(String text, String domain, String clientName) throws SpfException {
     StringBuilder expanded = new StringBuilder();
     Matcher macro = MACRO.matcher(text);
     int end = 0;
@@ -60,8 +55,7 @@ record SpfMacros(InetAddress client, String sender, String helo) {
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }
 
-  private String transformed(Matcher macro, String domain, ClientName clientName)
-      throws SpfException {
+  private String transformed(Matcher macro, String domain, String clientName) throws SpfException {
     char letter = requireNonNull(macro.group(1)).charAt(0);
     String delimiters =
         requireNonNull(macro.group(4)).isEmpty() ? "." : requireNonNull(macro.group(4));
@@ -84,7 +78,7 @@ record SpfMacros(InetAddress client, String sender, String helo) {
         : value;
   }
 
-  private String value(char letter, String domain, ClientName clientName) throws SpfException {
+  private String value(char letter, String domain, String clientName) {
     int at = sender.lastIndexOf('@');
     return switch (letter) {
       case 's' -> sender;
@@ -92,7 +86,7 @@ record SpfMacros(InetAddress client, String sender, String helo) {
       case 'o' -> sender.substring(at + 1);
       case 'd' -> domain;
       case 'i' -> dotted(client);
-      case 'p' -> clientName.get();
+      case 'p' -> clientName;
       case 'v' -> client.getAddress().length == 4 ? "in-addr" : "ip6";
       default -> helo;
     };

@@ -28,6 +28,9 @@ import java.util.Set;
 record PolicyAnswer(Map<String, Object> fields) {
   private static final int DEPTH_MAX = 5;
 
+  /** Limit of header fields in each of setHeaders, addHeaders and removeHeaders. */
+  private static final int HEADERS_MAX = 100;
+
   static final JsonFactory JSON =
       new JsonFactoryBuilder()
           .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
@@ -73,6 +76,8 @@ record PolicyAnswer(Map<String, Object> fields) {
         }
       }
       return new PolicyAnswer(fields);
+    } catch (NumberFormatException e) {
+      throw new IOException("a number in the answer is out of range", e);
     } catch (JsonProcessingException e) {
       throw new IOException("the answer is not valid JSON: " + e.getOriginalMessage(), e);
     }
@@ -189,6 +194,13 @@ record PolicyAnswer(Map<String, Object> fields) {
 
   /** Applies the changes to a message. */
   void change(Message message) throws IOException {
+    for (int count :
+        List.of(list("removeHeaders").size(), map("setHeaders").size(), map("addHeaders").size())) {
+      if (count > HEADERS_MAX) {
+        throw new IOException(
+            "the answer changes " + count + " header fields; the limit is " + HEADERS_MAX);
+      }
+    }
     try {
       text("sender").ifPresent(message::setSender);
       for (String address : list("removeRecipients")) {

@@ -51,6 +51,9 @@ final class FramingCheck extends ByteToMessageDecoder {
   /** Bytes at the beginning of the head whose lines have been checked. */
   private int checked;
 
+  /** Bytes of the current line that have no LF. They are not searched again when more arrive. */
+  private int searched;
+
   /** Remaining bytes of the body or chunk. */
   private long remaining;
 
@@ -159,7 +162,7 @@ final class FramingCheck extends ByteToMessageDecoder {
     }
     while (true) {
       int start = in.readerIndex() + checked;
-      int end = in.indexOf(start, in.writerIndex(), (byte) '\n');
+      int end = lineFeed(in, start);
       if (end < 0) {
         if (in.readableBytes() > HEAD_BYTES_MAX) {
           out.add(in.readRetainedSlice(in.readableBytes()));
@@ -193,6 +196,15 @@ final class FramingCheck extends ByteToMessageDecoder {
     }
   }
 
+  /**
+   * Returns the position of the LF of the line that begins at a position; -1 if it has none yet.
+   */
+  private int lineFeed(ByteBuf in, int start) {
+    int end = in.indexOf(start + searched, in.writerIndex(), (byte) '\n');
+    searched = end < 0 ? in.writerIndex() - start : 0;
+    return end;
+  }
+
   private void endHead(ByteBuf in, List<Object> out) {
     if (!head.isComplete()) {
       reject(in, out, BAD_HEAD);
@@ -216,7 +228,7 @@ final class FramingCheck extends ByteToMessageDecoder {
 
   private void chunkLine(ByteBuf in, List<Object> out) {
     int start = in.readerIndex();
-    int end = in.indexOf(start, in.writerIndex(), (byte) '\n');
+    int end = lineFeed(in, start);
     if (end < 0 && in.readableBytes() <= LINE_BYTES_MAX) {
       return;
     }

@@ -109,8 +109,11 @@ public final class AddressList {
 
     void word(String written, String decoded) {
       boolean continues = !pendingSpace && !words.isEmpty();
-      Word before = continues ? words.removeLast() : new Word("", "");
-      words.add(new Word(before.written() + written, before.decoded() + decoded));
+      if (!continues) {
+        words.add(new Word(new StringBuilder(), new StringBuilder()));
+      }
+      words.getLast().written().append(written);
+      words.getLast().decoded().append(decoded);
       raw.append(written);
       name.append(pendingSpace && !name.isEmpty() ? " " : "").append(decoded);
       pendingSpace = false;
@@ -123,7 +126,7 @@ public final class AddressList {
   }
 
   /** Text between spaces, as written and without quotes. */
-  private record Word(String written, String decoded) {}
+  private record Word(StringBuilder written, StringBuilder decoded) {}
 
   /** Parses a mailbox or a group. A comment alone yields nothing. */
   private List<NamedAddress> item(boolean inGroup) throws JsonInputException {
@@ -172,7 +175,7 @@ public final class AddressList {
     List<Word> names = new ArrayList<>(item.words);
     for (int i = names.size() - 1; i >= 0 && names.size() > 1; i--) {
       if (ADDRESS.matcher(names.get(i).written()).matches()) {
-        String found = names.remove(i).written();
+        String found = names.remove(i).written().toString();
         if (names.stream().anyMatch(word -> ADDRESS.matcher(word.written()).matches())) {
           throw invalid("missing comma between addresses");
         }

@@ -4,6 +4,7 @@ import io.mailraft.node.json.JsonInputException;
 import jakarta.mail.internet.MimeUtility;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.StringJoiner;
 
 /**
  * Writer of header fields. The output is UTF-8, which is ASCII unless an address requires SMTPUTF8
@@ -12,6 +13,9 @@ import java.nio.charset.StandardCharsets;
 final class HeaderWriter {
   /** Limit of a line without CRLF, in octets (RFC 5322 2.1.1). */
   private static final int LINE_OCTETS_MAX = 998;
+
+  /** Length from which a piece of a value ends at the next space. */
+  private static final int PIECE_CHARS = 1_000;
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
@@ -24,7 +28,22 @@ final class HeaderWriter {
    * @throws JsonInputException if a line is too long
    */
   void add(String path, String name, String value) throws JsonInputException {
-    addFolded(path, name, MimeUtility.fold(name.length() + 2, value.strip()));
+    addFolded(path, name, fold(name.length() + 2, value.strip()));
+  }
+
+  /** Folds a value in pieces, because the library copies the rest of its text for each line. */
+  private static String fold(int used, String value) {
+    StringJoiner folded = new StringJoiner("\r\n");
+    int start = 0;
+    while (start < value.length()) {
+      int end = Math.min(value.length(), start + PIECE_CHARS);
+      while (end < value.length() && !(value.charAt(end) == ' ' && value.charAt(end - 1) > ' ')) {
+        end++;
+      }
+      folded.add(MimeUtility.fold(start == 0 ? used : 0, value.substring(start, end)));
+      start = end;
+    }
+    return folded.toString();
   }
 
   /** Adds a field without folding its value. */

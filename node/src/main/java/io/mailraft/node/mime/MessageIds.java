@@ -80,7 +80,7 @@ final class MessageIds {
   }
 
   private static void checkLoose(String path, String id) throws JsonInputException {
-    if (!LOOSE.matches(id.substring(1, id.length() - 1))) {
+    if (id.isEmpty() || !LOOSE.matches(id.substring(1, id.length() - 1))) {
       throw JsonInputException.field(
           path,
           JsonInputException.quoted(id)

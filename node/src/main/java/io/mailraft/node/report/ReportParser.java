@@ -223,7 +223,7 @@ final class ReportParser {
             .splitToList(first(recipient, "Status"))
             .getFirst();
     String diagnostic = withoutType(first(recipient, "Diagnostic-Code"));
-    String reply = diagnostic.contains(status) ? diagnostic : status + " " + diagnostic;
+    String reply = limited(diagnostic).contains(status) ? diagnostic : status + " " + diagnostic;
     String remote = withoutType(first(recipient, "Remote-MTA"));
     return new ParsedReport(
         action.equals("failed") ? ReportKind.BOUNCE_REPORT : ReportKind.OTHER_REPORT,

@@ -31,6 +31,9 @@ final class FooterWriter {
   /** Parts whose header is parsed. Each can get a footer, which makes the message larger. */
   private static final int EXAMINED_PARTS_MAX = 100;
 
+  /** Limit of Content-Type. The library writes long parameters in quadratic time. */
+  private static final int TYPE_CHARS_MAX = 2_000;
+
   private static final byte[] LINE_END = {'\r', '\n'};
 
   private final LineInput in;
@@ -81,6 +84,10 @@ final class FooterWriter {
   /** Returns the Content-Type in a header section; empty if it is invalid. */
   static Optional<ContentType> type(Optional<String> value) {
 
+
+    if (value.isPresent() && value.get().length() > TYPE_CHARS_MAX) {
+      return Optional.empty();
+    }
     try {
       return Optional.of(
           value.isPresent() ? new ContentType(value.get()) : new ContentType("text/plain"));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mailraft.config.AsciiCase;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.MimeUtility;
@@ -177,7 +178,8 @@ final class TextPart {
   /** Adds the footer below the text, or at the end of the HTML body. */
   private String join(String text, FooterText footer) {
     if (isHtml()) {
-      String lower = text.toLowerCase(Locale.ROOT);
+      // Unicode lower case can be longer than the text, which would shift the position.
+      String lower = AsciiCase.lower(text);
       int end = lower.lastIndexOf("</body");
       end = end < 0 ? lower.lastIndexOf("</html") : end;
       return end < 0

@@ -22,10 +22,14 @@ final class MessageEdits {
   /** Growth of a body beyond its double size. */
   private static final long BODY_GROWTH_MAX = 16 << 20;
 
+  /** Limit of changes of header fields, each of which can visit all fields. */
+  private static final int HEADER_CHANGES_MAX = 2_000;
+
   private final Message message;
   private final Content content;
   private final List<Field> fields;
   private boolean headersChanged;
+  private int headerChanges;
   private Optional<String> sender = Optional.empty();
   private final Set<String> added = new LinkedHashSet<>();
   private final Set<String> removed = new LinkedHashSet<>();
@@ -50,6 +54,7 @@ final class MessageEdits {
    *     the end
    */
   void insertHeader(int index, String name, String value) {
+    countHeaderChange();
     fields.add(Math.clamp(index, 0, fields.size()), new Field(name, value.strip()));
     headersChanged = true;
   }
@@ -73,6 +78,7 @@ final class MessageEdits {
     if (index < 0) {
       addHeader(name, value);
     } else {
+      countHeaderChange();
       fields.set(index, new Field(fields.get(index).name(), value.strip()));
       headersChanged = true;
     }
@@ -93,6 +99,7 @@ final class MessageEdits {
    *     means all
    */
   void removeHeader(int number, String name) {
+    countHeaderChange();
     if (number == 0) {
       headersChanged |= fields.removeIf(field -> field.name().equalsIgnoreCase(name));
       return;
@@ -208,5 +215,12 @@ final class MessageEdits {
       }
     }
     additions.forEach(message::addRecipient);
+  }
+
+  private void countHeaderChange() {
+    if (++headerChanges > HEADER_CHANGES_MAX) {
+      throw new IllegalArgumentException(
+          "the scanner returned more than " + HEADER_CHANGES_MAX + " changes of header fields");
+    }
   }
 }

@@ -16,6 +16,10 @@ import java.util.Optional;
 /** Reader of the JSON replies of rspamd. */
 final class RspamdReply {
   private static final int DEPTH_MAX = 16;
+
+  /** Limit of names, values and brackets, each of which needs an object. */
+  private static final int TOKENS_MAX = 100_000;
+
   private static final int TEXT_CHARS_MAX = 400;
   private static final String SPAM_HEADER = "X-Spam";
 
@@ -25,7 +29,10 @@ final class RspamdReply {
               .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
               .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
               .streamReadConstraints(
-                  StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+                  StreamReadConstraints.builder()
+                      .maxNestingDepth(DEPTH_MAX)
+                      .maxTokenCount(TOKENS_MAX)
+                      .build())
               .build());
 
   private final MessageEdits edits;
@@ -44,7 +51,7 @@ final class RspamdReply {
     try {
       reply = JSON.readTree(text);
     } catch (JsonProcessingException e) {
-      throw new IOException("the reply of rspamd is not valid JSON", e);
+      throw new IOException("the reply of rspamd is not valid JSON, or has too many values", e);
     }
     String action = CheckResult.action(reply.path("action").asText());
     if (action.isEmpty()) {

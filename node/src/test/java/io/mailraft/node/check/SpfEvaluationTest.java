@@ -3,6 +3,8 @@ package io.mailraft.node.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -103,5 +105,20 @@ class SpfEvaluationTest {
     assertThat(evaluate(record.formatted(""), "192.0.2.10").result()).isEqualTo(SpfResult.SOFTFAIL);
     assertThat(evaluate(record.formatted("a:c.example.org"), "192.0.2.10").result())
         .isEqualTo(SpfResult.PERMERROR);
+  }
+
+  @Test
+  void i13_a_repeated_macro_causes_no_further_lookups() {
+    DnsLookups zone =
+        ZoneData.of(HOSTS + "example.com TXT v=spf1 exists:" + "%{p}".repeat(200) + ".example.net");
+    List<String> asked = new ArrayList<>();
+    DnsLookups counting =
+        (name, type) -> {
+          asked.add(name);
+          return zone.lookup(name, type);
+        };
+    new SpfEvaluation(counting, InetAddress.ofLiteral("192.0.2.10"), "a@example.com", "example.com")
+        .evaluate("example.com");
+    assertThat(asked).hasSize(4);
   }
 }

@@ -74,6 +74,13 @@ public final class DeliverySelection {
     states = checked("states", selection.getStatesList(), name -> named(State.class, name));
     categories = checked("categories", selection.getCategoriesList(), DeliverySelection::category);
     messages = checked("messages", selection.getMessagesList(), MessageId::parse);
+    if (selection.getSubject().length() > VALUE_CHARS_MAX) {
+      throw new IllegalArgumentException(
+          "subject: "
+              + selection.getSubject().length()
+              + " characters; the limit is "
+              + VALUE_CHARS_MAX);
+    }
     subjectWords = SubjectWords.words(selection.getSubject());
     if (subjectWords.isEmpty() && !selection.getSubject().isEmpty()) {
       throw new IllegalArgumentException(

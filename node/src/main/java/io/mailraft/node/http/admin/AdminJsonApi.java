@@ -171,8 +171,10 @@ public final class AdminJsonApi {
     }
     context.setRequestTimeout(TimeoutMode.SET_FROM_NOW, TIMEOUT);
     var _ = context.log().whenComplete().thenRun(memory::close);
+    HttpRequest limited = request.peekData(new JsonBodyLimit(memory));
+    context.updateRequest(limited);
     return service
-        .serve(context, request)
+        .serve(context, limited)
         .recover(
             HttpStatusException.class,
             e ->

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonFactoryBuilder;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
 import java.io.IOException;
@@ -26,8 +27,12 @@ import java.util.Optional;
  * encoding is checked when a part is parsed. No content is kept.
  */
 final class BatchReader {
+  /** Above the limit for a message, so that a message that is too deep fails alone. */
+  private static final int DEPTH_MAX = 100;
+
   private static final JsonFactory JSON =
       new JsonFactoryBuilder()
+          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
           // Duplicate names are detected when a part is parsed. Detection here would keep all names
           // in memory at once. Jackson's tables of names would keep them after the batch, in every
           // reader.

@@ -77,6 +77,8 @@ final class MergeTemplate {
       template.visit(new IncompleteTagCheck());
     } catch (MustacheException e) {
       throw invalid(e);
+    } catch (IndexOutOfBoundsException e) {
+      throw invalid(withoutName(e));
     }
   }
 
@@ -112,8 +114,15 @@ final class MergeTemplate {
       template.execute(data, out);
     } catch (MustacheException e) {
       throw invalid(e);
+    } catch (IndexOutOfBoundsException e) {
+      throw invalid(withoutName(e));
     }
     return out.text.toString();
+  }
+
+  /** The library fails in this way for tags that have only blanks or dots. */
+  private static MustacheException withoutName(IndexOutOfBoundsException cause) {
+    return new MustacheException("a tag has no name", cause);
   }
 
   private JsonInputException invalid(MustacheException e) {
