@@ -305,10 +305,19 @@ public final class HeaderSectionFilter {
   private void checkField() {
     if (fieldCount > MimeLimits.FIELDS_MAX) {
       exceeded = Optional.of(Limit.FIELDS);
-    } else if (length - fieldStart > MimeLimits.PARSED_FIELD_BYTES_MAX
-        && PARSED_FIELDS.stream().anyMatch(this::hasName)) {
+    } else if (length - fieldStart > MimeLimits.PARSED_FIELD_BYTES_MAX && isParsedField()) {
       exceeded = Optional.of(Limit.PARSED_FIELD_BYTES);
     }
+  }
+
+  /** Runs for each line of a long field, so it allocates nothing. */
+  private boolean isParsedField() {
+    for (int i = 0; i < PARSED_FIELDS.size(); i++) {
+      if (hasName(PARSED_FIELDS.get(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

@@ -84,7 +84,6 @@ final class FooterWriter {
   /** Returns the Content-Type in a header section; empty if it is invalid. */
   static Optional<ContentType> type(Optional<String> value) {
 
-
     if (value.isPresent() && value.get().length() > TYPE_CHARS_MAX) {
       return Optional.empty();
     }

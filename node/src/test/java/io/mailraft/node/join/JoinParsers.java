@@ -1,0 +1,19 @@
+package io.mailraft.node.join;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.config.HostPort;
+import java.util.List;
+
+/** Calls the parsers of this package for the list in {@code ForeignParsers}. */
+public final class JoinParsers {
+  private JoinParsers() {}
+
+  public static Object token(String text) {
+    return JoinToken.parse(text);
+  }
+
+  public static String newToken() {
+    ByteString bytes = ByteString.copyFrom(new byte[32]);
+    return new JoinToken(bytes, bytes, List.of(new HostPort("192.0.2.1", 7100)), false).text();
+  }
+}

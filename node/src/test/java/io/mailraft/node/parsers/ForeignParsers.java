@@ -1,0 +1,775 @@
+package io.mailraft.node.parsers;
+
+import static io.mailraft.node.parsers.ForeignParser.ofBytes;
+import static io.mailraft.node.parsers.ForeignParser.ofText;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.linecorp.armeria.common.QueryParams;
+import com.linecorp.armeria.server.HttpStatusException;
+import io.grpc.StatusRuntimeException;
+import io.mailraft.api.admin.Selection;
+import io.mailraft.api.member.JoinRequest;
+import io.mailraft.api.suppression.InvalidCsvException;
+import io.mailraft.config.ClusterDocumentYaml;
+import io.mailraft.config.ConfigException;
+import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.UnsendableContentException;
+import io.mailraft.delivery.content.BodyScanner;
+import io.mailraft.delivery.dkim.DkimSigner;
+import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.delivery.mime.BodyLimits;
+import io.mailraft.delivery.mime.HeaderEditor;
+import io.mailraft.delivery.mime.HeaderFields;
+import io.mailraft.delivery.mime.SevenBitConverter;
+import io.mailraft.delivery.reply.RuleClassifier;
+import io.mailraft.delivery.smtp.RemoteReplyParsers;
+import io.mailraft.delivery.tls.StsPolicy;
+import io.mailraft.delivery.tls.TlsParsers;
+import io.mailraft.node.auth.CredentialParsers;
+import io.mailraft.node.check.CheckParsers;
+import io.mailraft.node.dkim.DkimParsers;
+import io.mailraft.node.hook.HookException;
+import io.mailraft.node.hook.HookParsers;
+import io.mailraft.node.http.HttpParsers;
+import io.mailraft.node.http.admin.AdminJsonParsers;
+import io.mailraft.node.http.resend.ResendParsers;
+import io.mailraft.node.http.submission.SubmissionParsers;
+import io.mailraft.node.http.v1.BatchParsers;
+import io.mailraft.node.join.JoinParsers;
+import io.mailraft.node.json.JsonInputException;
+import io.mailraft.node.log.LogParsers;
+import io.mailraft.node.milter.MilterParsers;
+import io.mailraft.node.mime.AddressList;
+import io.mailraft.node.mime.MimeParsers;
+import io.mailraft.node.mime.SmtpPath;
+import io.mailraft.node.notification.NotificationParsers;
+import io.mailraft.node.report.ReportParsers;
+import io.mailraft.node.rewriting.RewritingParsers;
+import io.mailraft.node.scan.ScannerParsers;
+import io.mailraft.node.script.ScriptException;
+import io.mailraft.node.script.ScriptParsers;
+import io.mailraft.node.smtp.SmtpParsers;
+import io.mailraft.node.srs.SrsParsers;
+import io.mailraft.node.suppression.SuppressionParsers;
+import io.mailraft.node.webhook.WebhookResponse;
+import io.mailraft.queue.CursorParsers;
+import io.mailraft.queue.EventCursor;
+import io.mailraft.queue.MessageId;
+import io.mailraft.queue.selection.DeliverySelection;
+import io.mailraft.router.EmailAddresses;
+import io.netty.handler.codec.DecoderException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.mozilla.javascript.EvaluatorException;
+
+/**
+ * The list of all parsers of foreign input (invariant I13). {@link ParserGrowthTest} and {@link
+ * ParserFuzzTest} run each entry, and {@link ParserListTest} looks for parsers that are missing.
+ * {@link Shape} explains the notation of inputs. A parser that is not public is called through a
+ * class in its package whose name ends with {@code Parsers}.
+ */
+final class ForeignParsers {
+  private static final String ADDRESS = "\"\\()<>[@.,;: é";
+  private static final String JSON = "[{\"\\ 1";
+  private static final String MAIL = "EHLO a\r\nMAIL FROM:<a@example.com>\r\n";
+  private static final String DATA = MAIL + "RCPT TO:<b@example.com>\r\nDATA\r\n";
+  private static final String MULTIPART = "Content-Type: multipart/mixed; boundary=b\r\n\r\n";
+  private static final String DRAFT = json("{'from':'a@example.com','to':'b@example.com',…}");
+  private static final String REPORT = "Content-Type: message/delivery-status\r\n\r\n";
+
+  /** Combining marks, which Unicode normalization has to sort. */
+  private static final String MARKS = "a«\u0301»«\u0316»";
+
+  private static final String[] ADDRESS_LISTS = {
+    "«(»«)»",
+    "«()»",
+    "«\"\"»",
+    "«[]»",
+    "«a@b.c,»",
+    "«a№@b.c, »",
+    "«a »a@b.c",
+    "«a:;»",
+    "«<>»",
+    "«a .»",
+    "«=?a?q?»",
+    "«=?utf-8?q?a?= »<a@b.c>",
+    "«é »<a@b.c>",
+    "a@«é.»a",
+    "<«@a,»:a@b.c>"
+  };
+  private static final String[] ENCODED_WORDS = {
+    "«=?»",
+    "«=?utf-8?q?a?=»",
+    "«=?utf-8?b?YQ==?= »",
+    "«=?a№?q?a?= »",
+    "=?utf-8?q?«=»?=",
+    "«a\r\n »",
+    "«é <»"
+  };
+  private static final String[] CONTENT_TYPES = {
+    "«(»«)»",
+    "«()»",
+    "«;a=b»",
+    "«;a№=b»",
+    "«;a*№=b»",
+    "«;\r\n a=b»",
+    "; a=\"«\\\\»\"",
+    "; a*=utf-8''«%41»",
+    "; boundary=«a»"
+  };
+  private static final String[] FIELDS = {
+    "«a:\r\n»",
+    "«x-a№:\r\n»",
+    "a:«\r\n »",
+    "«bcc:\r\n»",
+    "«from:a@b.c\r\n»",
+    "«x-mailraft-tag:№\r\n»",
+    "«a\r\n»",
+    "«a»",
+    "a« »:"
+  };
+  private static final String[] JSON_VALUES = {
+    "«[»«]»",
+    json("«{'a':»1«}»"),
+    "[«1,»1]",
+    "[«{},»{}]",
+    json("{«'№':1,»'a':1}"),
+    json("'«\\u0041»'"),
+    "1«0»",
+    "1e«9»",
+    "0.«1»"
+  };
+
+  static final List<ForeignParser> ALL =
+      Stream.of(smtp(), headers(), http(), admin(), content(), remoteHosts(), dns(), hooks())
+          .flatMap(List::stream)
+          .toList();
+
+  private ForeignParsers() {}
+
+  static Optional<ForeignParser> named(String name) {
+    return ALL.stream().filter(parser -> parser.name().equals(name)).findFirst();
+  }
+
+  private static String json(String withApostrophes) {
+    return withApostrophes.replace('\'', '"');
+  }
+
+  private static String draft(String fields) {
+    return DRAFT.replace("…", json(fields));
+  }
+
+  private static List<ForeignParser> smtp() {
+    return List.of(
+        ofBytes("smtp-commands", SmtpParsers::session)
+            .covers(
+                "CommandReader CommandLine MailParameters RcptParameters XclientAttributes ClientAddresses Xtext")
+            .upTo(2_000)
+            .example(DATA + "Subject: a\r\n\r\nb\r\n.\r\nQUIT\r\n")
+            .special(
+                " =+,;\"\\.@",
+                "EHLO …\r\n",
+                "EHLO a\r\nMAIL FROM:<…>\r\n",
+                "EHLO a\r\nMAIL FROM:<> ENVID=…\r\n",
+                MAIL + "RCPT TO:<b@example.com> ORCPT=rfc822;…\r\n",
+                "XCLIENT NAME=…\r\n")
+            .shapes(
+                "XCLIENT« PORT=1»\r\n",
+                "XCLIENT ADDR=IPV6:«1:» HELO=a LOGIN=b PROTO=ESMTP\r\n",
+                MAIL + "RCPT TO:<b@example.com> NOTIFY=«DELAY,»\r\n",
+                "EHLO a\r\nMAIL FROM:<> BODY=8BITMIME SMTPUTF8 RET=FULL SIZE=«1»\r\n"),
+        ofBytes("smtp-session", SmtpParsers::session)
+            .covers("ContentScanner")
+            .example(MAIL + "RCPT TO:<b@example.com>\r\nBDAT 3 LAST\r\na\r\n")
+            .special("\r\n.\0 ", "…", DATA + "\r\n…\r\n.\r\n")
+            .shapes(
+                "«NOOP\r\n»",
+                "«EHLO a\r\n»",
+                MAIL + "«RCPT TO:<№@example.com>\r\n»DATA\r\n.\r\n",
+                MAIL + "«RCPT TO:<a@№.example>\r\n»DATA\r\n.\r\n",
+                MAIL + "RCPT TO:<b@example.com>\r\n«BDAT 1\r\na»",
+                DATA + "«..\r\n».\r\n")
+            .within(DATA + "…\r\n\r\n.\r\n", FIELDS),
+        ofBytes("smtp-auth", SmtpParsers::login)
+            .covers("AuthCommand")
+            .upTo(12_000)
+            .example("EHLO a\r\nAUTH PLAIN AGEAYg==\r\n")
+            .special(" =A", "EHLO a\r\nAUTH PLAIN …\r\n", "EHLO a\r\nAUTH LOGIN\r\n…\r\nYQ==\r\n")
+            .shapes("EHLO a\r\n«AUTH LOGIN\r\n*\r\n»"),
+        ofBytes("proxy-header", SmtpParsers::proxyHeader)
+            .covers("ProxyHeader")
+            .example("PROXY TCP4 192.0.2.1 192.0.2.2 1 25\r\n")
+            .special(" :1\0", "PROXY TCP6 …\r\n", "\r\n\r\n\0\r\nQUIT\n!\u0011\u000f\0…"),
+        ofText("smtp-path", text -> SmtpPath.parse(text, 0))
+            .covers("SmtpPath")
+            .example("<a@example.com>")
+            .special(ADDRESS, "<…@example.com>", "<\"…\"@example.com>", "<a@…>")
+            .shapes("<«@a,»@a:a@example.com>", "<a@[IPv6:«1:»]>"),
+        ofText("domain", EmailAddresses::domain)
+            .covers("EmailAddresses DomainName Idna")
+            .upTo(2_000)
+            .example("bücher.example")
+            .special(".-é\u3002\ufdfa:", "…", "[IPv6:…]")
+            .shapes(MARKS),
+        ofText("return-path", ReportParsers::returnPath)
+            .covers("ReturnPath")
+            .example(ReportParsers.signedReturnPath())
+            .special("-0", "bounce-…")
+            .shapes("«bounce-»"),
+        ofText("srs-address", SrsParsers::address)
+            .covers("SrsAddress")
+            .example("SRS0=abcd=AA=example.com=a")
+            .special("=+-@", "SRS0=…", "SRS1=…", "SRS1=abcd=example.com==…")
+            .shapes("«SRS0=»"));
+  }
+
+  private static List<ForeignParser> headers() {
+    return List.of(
+        ofBytes("header-section", MimeParsers::headerSection)
+            .covers(
+                "HeaderSectionFilter ParsedHeaders node.mime.HeaderFields FromDomain SubjectText")
+            .example("From: a@example.com\r\nSubject: =?utf-8?q?a?=\r\n\r\n")
+            .special(ADDRESS, "From: …\r\n")
+            .special(" (:\r\n", "…", "From …\r\n", "Date: …\r\n", "Subject: …\r\n")
+            .within("From: …\r\n", ADDRESS_LISTS)
+            .within("Subject: …\r\n", ENCODED_WORDS)
+            .shapes(FIELDS),
+        ofText("address-list", text -> AddressList.parse("to", text))
+            .covers("AddressList")
+            .refusesWith(JsonInputException.class)
+            .example("Ann <a@example.com>, group: b@example.com;")
+            .special(ADDRESS + "\n", "…", "<…>")
+            .shapes(ADDRESS_LISTS),
+        ofText("date", MimeParsers::date)
+            .covers("MessageDate")
+            .refusesWith(JsonInputException.class)
+            .example("Sat, 31 Jan 2026 12:00:00 +0000 (UTC)")
+            .special(" ()1-", "…", "Sat, 31 Jan 2026 12:00:00 +0000 …", "2026-01-31T12:00:00.…")
+            .shapes("«(»«)»", "«() »"),
+        ofBytes("envelope-of-header", MimeParsers::envelopeOfHeader)
+            .covers("HeaderList HeaderEnvelope")
+            .refusesWith(JsonInputException.class)
+            .example("From: a@example.com\r\nTo: b@example.com\r\n")
+            .within("From: a@example.com\r\nTo: …\r\n", ADDRESS_LISTS)
+            .shapes(FIELDS),
+        ofBytes("header-check", CheckParsers::header)
+            .covers("HeaderCheck")
+            .example("From: a@example.com\r\n")
+            .special("<>@ ", "Message-ID: <…\r\n", "List-Unsubscribe: …\r\n")
+            .shapes("List-Unsubscribe: «<https://»\r\n"),
+        ofText("address-rules", RewritingParsers::addressRules)
+            .covers("AddressRules AddressPattern")
+            .upTo(2_000)
+            .example("ann@a.example")
+            .special("-.\\", "…@a.example", "\"…\"@a.example", "a@….example"),
+        ofText("address-rewriting", RewritingParsers::addressField)
+            .covers("AddressFieldEditor")
+            .example("Ann <a@example.com>")
+            .special(ADDRESS + "=?", "…", "<…>")
+            .shapes(ADDRESS_LISTS),
+        ofBytes("header-rules", RewritingParsers::headerRules)
+            .covers("HeaderRules HeaderEncoder AddressFieldEncoder")
+            .example("Subject: a\r\nX-A: b\r\n")
+            .special(" \t<é", "Subject: …\r\n", "Comments: …\r\n")
+            .within("Subject: …\r\n", ENCODED_WORDS)
+            .within("Reply-To: é …\r\n", ADDRESS_LISTS)
+            .shapes(FIELDS));
+  }
+
+  private static List<ForeignParser> http() {
+    return List.of(
+        ofBytes("http-framing", HttpParsers::framing)
+            .covers("FramingCheck")
+            .example("GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+            .special(
+                " :;\t",
+                "… HTTP/1.1\r\n",
+                "GET / HTTP/1.1\r\na:…\0\r\n",
+                "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1…\r\n")
+            .shapes(
+                "«\r\n»",
+                "GET / HTTP/1.1\r\n«a:\r\n»",
+                "«GET / HTTP/1.0\r\n\r\n»",
+                "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n«1\r\na\r\n»0\r\n«a:\r\n»"),
+        ofText("http-host", HttpParsers::hostAndOrigin)
+            .covers("OriginCheck HostFieldCheck HostPort")
+            .upTo(8 << 10)
+            .example("localhost:80")
+            .special("[]:.1", "…", "http://[…"),
+        ofText("http-query", QueryParams::fromQueryString)
+            .example("limit=1&to=a%40example.com")
+            .special("&=%+;", "…")
+            .shapes("«№=&»", "«%41»"),
+        ofText("http-authorization", CredentialParsers::authorization)
+            .covers("Credentials ApiKey")
+            .example("Basic YTpi")
+            .special(" =_2", "Basic …", "Bearer mr_…"),
+        ofBytes("raw-message", SubmissionParsers::lineEnds)
+            .covers("LineEndNormalizer")
+            .refusesWith(JsonInputException.class)
+            .example("a\n")
+            .special("\r\n", "…"),
+        ofBytes("json-message", MimeParsers::draft)
+            .covers("JsonReader MessageDraftReader HeaderEncoder MessageIds DataUrl")
+            .refusesWith(JsonInputException.class)
+            .upTo(15_000)
+            .example(
+                draft("'subject':'a','text':'b','attachments':[{'filename':'c','content':'d'}]"))
+            .special(JSON, "…")
+            .special(
+                " <,é",
+                draft("'subject':'…'"),
+                draft("'headers':{'X-A':'\\n…'}"),
+                draft("'headers':{'List-Id':'é…'}"),
+                draft("'references':'…'"),
+                draft("'list':{'help':'…'}"),
+                draft("'text':'…'"))
+            .special(
+                " ;(\"/.é",
+                draft("'attachments':[{'content':'a','filename':'…'}]"),
+                draft("'attachments':[{'content':'a','contentType':'a/b…'}]"))
+            .special(
+                "%=",
+                draft("'attachments':[{'path':'data:,…'}]"),
+                draft("'attachments':[{'encoding':'base64','content':'…'}]"))
+            .within(draft("'headers':…"), JSON_VALUES)
+            .shapes(
+                draft("'headers':{«'X-№':'a',»'X':'a'}"),
+                draft("'headers':{'X':[«'a',»'a']}"),
+                draft("'cc':[«'№@b.c',»'a@b.c']"),
+                draft("'cc':'«№@b.c,»'"),
+                draft("'references':[«'a',»'a']"),
+                draft("'attachments':[«{'content':'a'},»{'content':'a'}]"),
+                draft(
+                    "'attachments':[«{'cid':'№','content':'a'},»{'content':'a'}],'html':'«cid:№ »'"),
+                draft("'alternatives':[«{'content':'a'},»{'content':'a'}]"),
+                draft("'html':'«<img src=\\'data:image/png;base64,YQ==\\'>»'"),
+                draft("'text':'«\\n»'"),
+                draft("'raw':'«a:\\n»'"),
+                draft(
+                    "'dsn':{'id':'a','notify':[«'delay',»'delay']},'date':'2026-01-31','icalEvent':{'method':'request','content':'a'}")),
+        ofBytes("json-options", BatchParsers::options)
+            .covers("SubmissionOptionsReader SendAt")
+            .refusesWith(JsonInputException.class)
+            .example(draft("'tags':['a'],'metadata':{'a':'b'},'sendAt':'10m'"))
+            .within(draft("'metadata':…"), JSON_VALUES)
+            .shapes(draft("'tags':[«'a',»'a']"), draft("'sendAt':'«1»s'")),
+        ofBytes("resend-email", ResendParsers::email)
+            .covers("ResendFields")
+            .refusesWith(JsonInputException.class)
+            .example(
+                draft("'tags':[{'name':'a','value':'b'}],'scheduled_at':'1970-01-02T08:00:00Z'"))
+            .within(draft("'tags':…"), JSON_VALUES)
+            .shapes(draft("'tags':[«{'name':'a'},»{'name':'a'}]")),
+        ofBytes("json-batch", BatchParsers::batch)
+            .covers("node.http.v1.BatchReader")
+            .refusesWith(JsonInputException.class)
+            .example(json("{'template':{},'messages':[{'data':{}}]}"))
+            .special(JSON, "…")
+            .within(json("[{'a':…}]"), JSON_VALUES)
+            .shapes("[«{},»{}]"),
+        ofBytes("template-data", BatchParsers::merge)
+            .covers("JsonTree TemplateMerger")
+            .refusesWith(JsonInputException.class)
+            .example(json("{'text':'{{a}}','data':{'a':1}}"))
+            .within(json("{'text':'{{a}}{{#a}}{{.}}{{/a}}','data':{'a':…}}"), JSON_VALUES),
+        ofText("template", BatchParsers::template)
+            .covers("MergeTemplate")
+            .refusesWith(JsonInputException.class)
+            .example("{{#list}}{{.}}{{/list}}{{a.a}}")
+            .special("{}. \n#!", "…", "{{…}}")
+            .shapes(
+                "«{{a}}»",
+                "«{{№}}\n»",
+                "«{{{a}}}»",
+                "«{{#a}}»«{{/a}}»",
+                "«{{^b}}\n»«{{/b}}\n»",
+                "«{{#a}}{{/a}}\n»",
+                "«{{!a}}\n»",
+                "«{{ »"),
+        ofText("csv", SuppressionParsers::csv)
+            .covers("SuppressionCsvReader SuppressedAddress")
+            .refusesWith(InvalidCsvException.class)
+            .example("address,since\na@example.com,2026-01-31T12:00:00Z\n")
+            .special("\",\n\r@ +", "…", "address,until\na@example.com,…")
+            .shapes("«a@b.c\n»", "«address,»\n«,»", "address,since\n«a,b\n»"),
+        ofText("list-cursor", CursorParsers::listCursor)
+            .covers("ListCursor")
+            .refusesWith(IllegalArgumentException.class)
+            .example("s0qYQ~1")
+            .special("1~-", "…", "s0q…"),
+        ofText("event-cursor", EventCursor::parse)
+            .covers("EventCursor")
+            .refusesWith(IllegalArgumentException.class)
+            .example("120.3-98.0")
+            .special("1.-", "…")
+            .shapes("«1.1-»1"),
+        ofText("message-id", MessageId::parse)
+            .covers("MessageId")
+            .refusesWith(IllegalArgumentException.class)
+            .example("0123456789abcdef00")
+            .special("0", "…"));
+  }
+
+  private static List<ForeignParser> admin() {
+    String pem = "-----BEGIN PRIVATE KEY-----\n…\n-----END PRIVATE KEY-----\n";
+    return List.of(
+        ofBytes("admin-json", AdminJsonParsers::request)
+            .covers("JsonBodyLimit JsonMessages")
+            .refusesWith(HttpStatusException.class)
+            .refusesWith(StatusRuntimeException.class)
+            .example(json("{'zones':['default']}"))
+            .special(JSON, "…")
+            .within(json("{'zones':…}"), JSON_VALUES),
+        ofText("selection", ForeignParsers::selection)
+            .covers("DeliverySelection SubjectWords Durations")
+            .refusesWith(IllegalArgumentException.class)
+            .example("subject a b\ndomains example.com\nolder_than 1h")
+            .special(" .@*:[\u4e00", "subject …", "sites …", "recipients …", "sources …")
+            .shapes(
+                "subject " + MARKS,
+                "subject «№ »",
+                "«tags №\n»",
+                "«domains a№.example\n»",
+                "older_than «1»d"),
+        ofText("cluster-document", text -> ClusterDocumentYaml.read(text, "test"))
+            .covers(
+                "ClusterDocumentYaml DomainPattern HeaderTemplate Cidr Rate ByteSizes MailAddress")
+            .refusesWith(ConfigException.class)
+            .example("version: 1\nzones:\n  default: {}\n")
+            .covers("CheckResult EnumNames EventTypes HttpUrls MilterAddress PublicAddress")
+            .special("*.:/", "webhooks: {endpoints: {a: {url: \"http://…\", events: [\"…\"]}}}")
+            .special("[{ \n#\"'-:?", "…")
+            .special("*.@{", "rewriting: {headers: [{set: {A: \"…\"}}]}", "receivers: {\"…\": {}}")
+            .shapes(
+                "«- »",
+                "«[»«]»",
+                "a: [«a,»]",
+                "«a№: 1\n»",
+                "version: 1\nzones:\n«  z№: {}\n»",
+                "receivers:\n«  a№.example: {}\n»",
+                "a: |\n«  a\n»",
+                "«#\n»"),
+        ofText("large-cluster-document", text -> ClusterDocumentYaml.read(text, "test"))
+            .refusesWith(ConfigException.class)
+            .upTo(1 << 20)
+            .example("zones: {}")
+            .shapes("#«a»", "a: «a»", "« »a"),
+        ofText("script", ScriptParsers::source)
+            .covers("ScriptSyntax")
+            .refusesWith(ScriptException.class)
+            .refusesWith(EvaluatorException.class)
+            .upTo(4_096)
+            .example("var a = 'b' + 1;")
+            .special("([{+`/!.;", "…")
+            .shapes("«(»a«)»", "«[»«]»", "«a+»a", "«a=>»a", "«`${»a«}`»"),
+        ofText("private-key", DkimParsers::privateKey)
+            .covers("DkimKeyPair")
+            .refusesWith(IllegalArgumentException.class)
+            .example(pem.replace("…", Base64.getEncoder().encodeToString(DkimParsers.newKey())))
+            .special("- A=", "…", "-----BEGIN …", pem)
+            .within(pem, "«MIAwgDCA»")
+            .shapes("«-----BEGIN PRIVATE KEY-----»", "-----BEGIN «PRIVATE KEY»"),
+        ofText("join-token", JoinParsers::token)
+            .covers("JoinToken")
+            .refusesWith(IllegalArgumentException.class)
+            .example(JoinParsers.newToken())
+            .special("A-=", "mailraft-join-…"),
+        ofBytes("join-request", JoinRequest::parseFrom)
+            .covers("ProtobufMarshaller")
+            .refusesWith(InvalidProtocolBufferException.class)
+            .example("\n\1a")
+            .shapes("«\n\0»", "«{»«|»", "«x\1»", "«{|»"));
+  }
+
+  /** Takes each line as the name of a field of a selection, a space and a value. */
+  private static Object selection(String lines) {
+    Selection.Builder selection = Selection.newBuilder();
+    for (String line : lines.split("\n")) {
+      String[] words = line.split(" ", 2);
+      FieldDescriptor field = Selection.getDescriptor().findFieldByName(words[0]);
+      if (field == null || words.length < 2 || field.getType() != FieldDescriptor.Type.STRING) {
+        return false;
+      }
+      if (field.isRepeated()) {
+        selection.addRepeatedField(field, words[1]);
+      } else {
+        selection.setField(field, words[1]);
+      }
+    }
+    return DeliverySelection.of(selection.build(), 0);
+  }
+
+  private static List<ForeignParser> content() {
+    String part = "--b\r\nContent-Type: text/plain…\r\n\r\na\r\n--b--\r\n";
+    String nested = "«--b\r\n" + MULTIPART + "»";
+    return List.of(
+        ofBytes("seven-bit-conversion", ForeignParsers::convert)
+            .covers(
+                "SevenBitConverter delivery.mime.ContentType delivery.mime.HeaderFields HeaderEditor")
+            .refusesWith(UnsendableContentException.class)
+            .example(MULTIPART + part.replace("…", ""))
+            .special(
+                "(;=\"\\ ",
+                "Content-Type: a/b…\r\n\r\n",
+                "Content-Type: a/b;…=\r\n\r\n",
+                "Content-Transfer-Encoding: …\r\n\r\n")
+            .special(
+                "= \r\n-é",
+                "a:\r\n\r\n…",
+                "Content-Transfer-Encoding: quoted-printable\r\n\r\n…",
+                "Content-Transfer-Encoding: base64\r\n\r\n…")
+            .within(MULTIPART + part, CONTENT_TYPES)
+            .within("…\r\n\r\n", FIELDS)
+            .shapes(
+                "a: «a »« »\r\n\r\n",
+                "a:« »«a »\r\n\r\n",
+                MULTIPART + nested,
+                MULTIPART + "«--b\r\n»",
+                MULTIPART + "«--b\r\n\r\n»",
+                "«Content-Type: message/rfc822\r\n\r\n»"),
+        ofBytes("long-header-lines", section -> HeaderEditor.fold(HeaderFields.parse(section)))
+            .upTo(512 << 10)
+            .example("a: b\r\n")
+            .shapes("a: «a »\r\n", "a: «a »« »\r\n", "a: «a»\r\n"),
+        ofBytes(
+                "dkim-header",
+                section ->
+                    DkimSigner.sign(HeaderFields.parse(section), "", List.of(), Instant.EPOCH))
+            .covers("DkimSigner")
+            .example("From: a@example.com\r\n")
+            .special(" \t\r\n:", "…", "Subject: …\r\n")
+            .shapes(FIELDS),
+        ofBytes("dkim-body", ForeignParsers::scanBody)
+            .covers("BodyScanner BodyHash")
+            .example("a\r\n")
+            .special(" \t\r\né", "…")
+            .shapes("«\r\n»a", "« \r\n»"),
+        ofBytes("dot-stuffing", RemoteReplyParsers::dotStuffing)
+            .covers("DotStuffer")
+            .example("a\r\n")
+            .special(".\r\n", "…")
+            .shapes("«.\r\n»"),
+        ofBytes("footer", RewritingParsers::footer)
+            .covers("FooterWriter TextPart")
+            .example(part.replace("…", "; charset=utf-16"))
+            .special("(;=\"\\ ", part)
+            .special(
+                "= \n<é",
+                "--b\r\nContent-Type: text/html\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n…",
+                "--b\r\nContent-Transfer-Encoding: base64\r\n\r\n…")
+            .within(part, CONTENT_TYPES)
+            .within("--b\r\n…\r\n\r\na\r\n", FIELDS)
+            .shapes(
+                nested,
+                "«--b\r\n»",
+                "«--b\r\n\r\n»",
+                "--b\r\n«Content-MD5:\r\n»\r\n",
+                "--b\r\nContent-Type: text/html; charset=utf-16\r\n\r\n«\u00010»\0<\0/\0b\0o\0d\0y"),
+        ofBytes("report", ReportParsers::report)
+            .covers("ReportParser")
+            .example(REPORT + "Reporting-MTA: dns; a\r\n\r\nAction: failed\r\nStatus: 5.1.1\r\n")
+            .special(
+                "(;\" \r\n-",
+                "Content-Type: multipart/report; boundary=b…\r\n\r\n--b\r\n",
+                MULTIPART + "…",
+                REPORT + "Action: failed\r\nDiagnostic-Code: …")
+            .within("Content-Type: multipart/report; boundary=b…\r\n\r\n--b\r\n", CONTENT_TYPES)
+            .within("Subject: …\r\n", ENCODED_WORDS)
+            .within(REPORT + "…", FIELDS)
+            .shapes(FIELDS)
+            .shapes(
+                MULTIPART + nested,
+                MULTIPART + "«--b\r\n\r\n»",
+                REPORT + "«a:\r\n\r\n»",
+                REPORT + "Action: failed\r\nStatus: «a»b\r\nDiagnostic-Code: «aa»",
+                "Content-Type: multipart/mixed; boundary=«a»\r\n\r\n--«a»\r\n\r\n«aa»",
+                "Content-Type: message/feedback-report\r\n\r\nFeedback-Type: «a »",
+                "Content-Transfer-Encoding: quoted-printable\r\n" + REPORT + "« »a"));
+  }
+
+  private static Object convert(byte[] message) throws UnsendableContentException {
+    int end = new String(message, ISO_8859_1).indexOf("\r\n\r\n");
+    if (end < 0) {
+      return false; // Stored messages have an empty line.
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    HeaderFields header = HeaderEditor.fold(HeaderFields.parse(Arrays.copyOf(message, end + 2)));
+    SevenBitConverter converter =
+        SevenBitConverter.begin(header, new BodyLimits(false, false), out);
+    converter.write(message, end + 4, message.length - end - 4, out);
+    converter.end(out);
+    return out;
+  }
+
+  private static Object scanBody(byte[] body) {
+    BodyScanner scanner = new BodyScanner();
+    scanner.update(body, 0, body.length);
+    return scanner.finish();
+  }
+
+  private static List<ForeignParser> remoteHosts() {
+    return List.of(
+        ofBytes("remote-reply", RemoteReplyParsers::replies)
+            .covers("ReplyDecoder EhloCapabilities")
+            .refusesWith(DecoderException.class)
+            .upTo(16_000)
+            .example("250-mx.example\r\n250-SIZE 1000\r\n250 AUTH PLAIN LOGIN\r\n")
+            .special(" -\r\n1", "250-a\r\n250 AUTH …\r\n", "250-a\r\n250 SIZE …\r\n")
+            .shapes("«250-\r\n»250 \r\n", "«250 \r\n»"),
+        ofText(
+                "reply-classifier",
+                text ->
+                    SmtpReply.find(text)
+                        .map(reply -> new RuleClassifier().classify("mx.example", reply)))
+            .covers("SmtpReply RuleClassifier")
+            .upTo(8_000)
+            .example("550 5.1.1 <a@example.com>: User unknown")
+            .special(" .@<\"':-1[\n", "550 …")
+            .shapes(
+                "550 «user »", "550 «not »", "«550-5.1.1 a\n»", "550 «a@b.c »", "550 «http://»"),
+        ofText("reply-in-notification", NotificationParsers::status)
+            .covers("NotificationStatus Explanation")
+            .upTo(2_000)
+            .example("550 5.1.1 User unknown")
+            .special(" .+a", "550 …", "rfc822;…")
+            .shapes("utf-8;«\\x{E9}»"),
+        ofText("log-value", LogParsers::escape)
+            .covers("LogEscaper")
+            .example("a")
+            .special("\"\\\n\u202e", "…"),
+        ofText(
+                "webhook-response",
+                text ->
+                    new WebhookResponse(500, text, "", Optional.empty(), Duration.ZERO).failure())
+            .covers("WebhookResponse")
+            .example("failed")
+            .special(" \n", "…"));
+  }
+
+  private static List<ForeignParser> dns() {
+    return List.of(
+        ofBytes("dns-message", org.xbill.DNS.Message::new)
+            .refusesWith(IOException.class)
+            .example("\0".repeat(12))
+            .shapes(
+                "\0\0\0\0\u007f\0\0\0\0\0\0\0«\0\0\1\0\1»",
+                "\0\0\0\0\0\1\0\0\0\0\0\0«\1a»",
+                "\0\0\0\0\0\0\u007f\0\0\0\0\0«\0\0\20\0\1\0\0\0\0\0\2\1a»"),
+        ofText("spf", CheckParsers::spf)
+            .covers("SpfRecord SpfMacros SpfEvaluation")
+            .example("v=spf1 ip6:2001:db8::/32 exists:%{ir}.%{d2}.example mx/24 -all")
+            .special(" .%/:-1", "v=spf1 …", "v=spf1 a:…", "v=spf1 a:….com", "v=spf1 x=…")
+            .within("v=spf1 exists:….com", "«%{d}»", "«%{p}»", "«%%»", "%{d«1»}", "%{d«.»}")
+            .shapes(
+                "v=spf1« ip4:192.0.2.2»",
+                "v=spf1« a»",
+                "v=spf1 include:a.com« x=»",
+                "v=spf1 redirect=a.com« ip4:192.0.2.2»"),
+        ofText("dmarc", CheckParsers::dmarc)
+            .covers("DmarcCheck")
+            .example("v=DMARC1; p=none")
+            .special(" ;=", "v=DMARC1;…")
+            .shapes("v=DMARC1«;№=»"),
+        ofText("dkim-record", PublicKeyRecord::publicKey)
+            .covers("PublicKeyRecord")
+            .example("v=DKIM1; p=YQ==")
+            .special(" ;=", "…", "p=…"),
+        ofText("mta-sts-record", TlsParsers::stsRecord)
+            .example("v=STSv1; id=1")
+            .special(" ;=", "v=STSv1;…", "v=STSv1; id=…"),
+        ofText("mta-sts-policy", text -> StsPolicy.parse(text).allows("mx.example"))
+            .covers("StsPolicy")
+            .refusesWith(IllegalArgumentException.class)
+            .example("version: STSv1\nmode: enforce\nmax_age: 1\nmx: mx.example\n")
+            .special(" :\r\n.*", "version: STSv1\nmode: enforce\nmax_age: 1\nmx: …")
+            .shapes("version: STSv1\nmode: enforce\nmax_age: 1\n«mx:a\n»", "«№:\n»"),
+        ofBytes("mta-sts-response", TlsParsers::stsResponse)
+            .covers("StsResponseReader")
+            .refusesWith(IOException.class)
+            .example("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\na")
+            .special(" :\r1", "HTTP/1.1 200 OK\r\nContent-Length: …\r\n\r\n")
+            .shapes(
+                "«HTTP/1.1 100\r\n\r\n»",
+                "HTTP/1.1 200\r\n«a:\r\n»\r\n",
+                "HTTP/1.1 200\r\nTransfer-Encoding: chunked\r\n\r\n«1\r\na\r\n»0\r\n"),
+        ofText("tlsa", TlsParsers::tlsa)
+            .covers("TlsaData")
+            .upTo(64 << 10)
+            .example("311" + "a".repeat(32))
+            .shapes(
+                "«311№" + "a".repeat(28) + "\n»",
+                "«310№\n»«311№" + "a".repeat(28) + "\n»",
+                "310«a»"));
+  }
+
+  private static List<ForeignParser> hooks() {
+    String accept = "\0\0\0\1a";
+    return List.of(
+        ofBytes("milter", ScannerParsers::milter)
+            .covers("MilterScanner MilterSession MessageEdits")
+            .refusesWith(IOException.class)
+            .refusesWith(IllegalArgumentException.class)
+            .example("\0\0\0\5ha\0b\0" + accept)
+            .within(
+                "…" + accept,
+                "«\0\0\0\1p»",
+                "«\0\0\0\5ha\0b\0»",
+                "«\0\0\0\2ba»",
+                "«\0\0\0\11i\0\0\0\0a\0b\0»",
+                "«\0\0\0\14m\0\0\0\1№\0b\0»",
+                "«\0\0\0\12+№@b.c\0»",
+                "«\0\0\0\12-№@b.c\0»",
+                "«\0\0\0\5ha\0b\0»«\0\0\0\10m\0\0\0\1a\0\0»"),
+        ofText("milter-reply", MilterParsers::reply)
+            .covers("MilterReply")
+            .example("550 5.7.1 No")
+            .special(" %.\né", "550 …")
+            .shapes("«550-5.7.1 a\r\n»"),
+        ofBytes("rspamd", ScannerParsers::rspamd)
+            .covers("RspamdReply")
+            .refusesWith(IOException.class)
+            .refusesWith(IllegalArgumentException.class)
+            .example(
+                json(
+                    "{'action':'add header','milter':{'add_headers':{'A':{'value':'b','order':1}}}}"))
+            .special(JSON, "…")
+            .within(json("{'action':'reject','score':…}"), JSON_VALUES)
+            .within(
+                json("{'action':'no action','milter':{…}}"),
+                json("'add_headers':{'A':[«'b',»'b']}"),
+                json("'add_headers':{'A':'«b »'}"),
+                json("'remove_headers':{«'№':0,»'a':0}"),
+                json("'add_rcpt':[«'№@b.c',»'a@b.c']")),
+        ofBytes("hook-answer", HookParsers::policyAnswer)
+            .covers("PolicyAnswer")
+            .refusesWith(IOException.class)
+            .example(json("{'action':'refuse','code':550,'text':'No'}"))
+            .special(JSON, "…")
+            .within(json("{'action':'defer','seconds':…}"), JSON_VALUES)
+            .shapes(
+                json("{'addHeaders':{«'№':'b',»'a':'b'}}"),
+                json("{'setHeaders':{«'№':'b',»'a':'b'}}"),
+                json("{'addRecipients':[«'№@b.c',»'a@b.c']}"),
+                json("{'removeHeaders':[«'a',»'a']}"),
+                json("{'signWith':{«'№.example':'b',»'a':'b'}}"),
+                json("{'setHeaders':{'To':'«é <a@b.c>,»'}}")),
+        ofBytes("zonemta-hook-answer", HookParsers::zoneMtaAnswer)
+            .covers("HookDecisionReader")
+            .refusesWith(IOException.class)
+            .refusesWith(HookException.class)
+            .example(json("{'rewriteFrom':'a@example.com','deferDelivery':1,'dkim':{'keys':[]}}"))
+            .special(JSON, "…")
+            .within(json("{'error':…}"), JSON_VALUES)
+            .within(json("{'code':…}"), JSON_VALUES));
+  }
+}

@@ -1,0 +1,25 @@
+package io.mailraft.node.report;
+
+import io.mailraft.queue.MessageId;
+
+/** Calls the parsers of this package for the list in {@code ForeignParsers}. */
+public final class ReportParsers {
+
+  private static final byte[] KEY = new byte[32];
+
+  private ReportParsers() {}
+
+  public static Object report(byte[] message) {
+    ReportParser.describe(message);
+    ReportParser.attachedMessage(message);
+    return ReportParser.parse(message);
+  }
+
+  public static Object returnPath(String localPart) {
+    return ReturnPath.verify(localPart, KEY);
+  }
+
+  public static String signedReturnPath() {
+    return new ReturnPath(new MessageId(1, 0), 1, 1).sign(KEY);
+  }
+}
