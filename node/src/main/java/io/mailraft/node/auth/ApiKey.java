@@ -1,13 +1,15 @@
 package io.mailraft.node.auth;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * API key, like {@code mr_7kq2m4xw9d_...}. Only its hash is stored. A fast hash is sufficient,
@@ -47,7 +49,9 @@ record ApiKey(String id, String text) {
   /** Returns the key if the text has the form of one. */
   static Optional<ApiKey> parse(String text) {
     Matcher matcher = FORM.matcher(text);
-    return matcher.matches() ? Optional.of(new ApiKey(matcher.group(1), text)) : Optional.empty();
+    return matcher.matches()
+        ? Optional.of(new ApiKey(requireNonNull(matcher.group(1)), text))
+        : Optional.empty();
   }
 
   ByteString hash() {

@@ -1,5 +1,6 @@
 package io.mailraft.node.auth;
 
+import com.google.common.base.Splitter;
 import io.mailraft.config.AccessRight;
 import java.util.EnumSet;
 import java.util.List;
@@ -34,17 +35,19 @@ record UserEntry(Account account, PasswordHash hash) {
     if (text.isEmpty() || text.startsWith("#")) {
       return Optional.empty();
     }
-    String[] parts = text.split(":", -1);
-    if (parts.length < 2 || parts.length > 3 || !Credentials.isName(parts[0])) {
+    List<String> parts = Splitter.on(':').splitToList(text);
+    if (parts.size() < 2 || parts.size() > 3 || !Credentials.isName(parts.get(0))) {
       throw new IllegalArgumentException("expected name:hash or name:hash:rights");
     }
     try {
-      List<String> words = parts.length == 3 ? List.of(parts[2].split(",", -1)) : List.of();
+      List<String> words =
+          parts.size() == 3 ? Splitter.on(',').splitToList(parts.get(2)) : List.of();
       return Optional.of(
           new UserEntry(
-              account(parts[0], words, credential(parts[1])), PasswordHash.parse(parts[1])));
+              account(parts.get(0), words, credential(parts.get(1))),
+              PasswordHash.parse(parts.get(1))));
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(parts[0] + ": " + e.getMessage(), e);
+      throw new IllegalArgumentException(parts.get(0) + ": " + e.getMessage(), e);
     }
   }
 
@@ -58,7 +61,7 @@ record UserEntry(Account account, PasswordHash hash) {
 
   /** Returns the hash in a valid line. */
   static String hashText(String line) {
-    return line.strip().split(":", -1)[1];
+    return Splitter.on(':').splitToList(line.strip()).get(1);
   }
 
   private static Account account(String name, List<String> words, String credential) {

@@ -131,7 +131,7 @@ public final class UsersFileCommand {
     String action = rest.isEmpty() ? "" : rest.removeFirst();
     while (!rest.isEmpty()) {
       String arg = rest.removeFirst();
-      boolean takesPath = arg.matches("-f|--file|-c|--config");
+      boolean takesPath = Set.of("-f", "--file", "-c", "--config").contains(arg);
       if (takesPath && rest.isEmpty()) {
         return usage(arg + " needs a path");
       }

@@ -2,6 +2,7 @@ package io.mailraft.node.mime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.testkit.ThreadCost;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -34,6 +35,16 @@ class HeaderSectionFilterTest {
     assertThat(sealed.headers().fromDomain()).contains("shop.example");
     assertThat(sealed.headers().values(Set.of("subject", "x-odd", "absent")))
         .containsOnly(Map.entry("subject", "a b\tc"), Map.entry("x-odd", "y"));
+  }
+
+  @Test
+  void i13_the_charge_for_tiny_fields_covers_their_allocation() throws Exception {
+    byte[] content = ("a:b\r\n".repeat(2_000) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    HeaderSectionFilter filter = new HeaderSectionFilter(1 << 20);
+    filter.accept(content, 0, content.length);
+    var _ = filter.seal("example.com", NOW);
+    assertThat(filter.fields().values("a")).hasSize(2_000); // Also loads classes.
+    assertThat(ThreadCost.of(filter::fields).allocatedBytes()).isLessThan(filter.fieldsHeapBytes());
   }
 
   @Test
