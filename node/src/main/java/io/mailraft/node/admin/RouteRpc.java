@@ -119,13 +119,16 @@ final class RouteRpc {
       byte[] line = (field + "\r\n").getBytes(StandardCharsets.UTF_8);
       section.accept(line, 0, line.length);
     }
+    if (section.exceeded().equals(Optional.of(HeaderSectionFilter.Limit.SECTION_BYTES))) {
+      throw new IllegalArgumentException(
+          "the headers are larger than the listener's limit of "
+              + listener.maxHeaderBytes()
+              + " bytes");
+    }
     if (section.tooLarge()) {
       throw new IllegalArgumentException(
-          "the headers are larger than the listener's limit of %d bytes, of %d fields, or of %d bytes for From and Content-Type"
-              .formatted(
-                  listener.maxHeaderBytes(),
-                  MimeLimits.FIELDS_MAX,
-                  MimeLimits.PARSED_FIELD_BYTES_MAX));
+          "more than %d headers, or From or Content-Type with more than %d bytes"
+              .formatted(MimeLimits.FIELDS_MAX, MimeLimits.PARSED_FIELD_BYTES_MAX));
     }
     // Domain and time matter only for added fields, which are not used here.
     return section.seal(listener.hostname(), Instant.EPOCH);

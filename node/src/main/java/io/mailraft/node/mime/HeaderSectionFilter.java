@@ -221,9 +221,9 @@ public final class HeaderSectionFilter {
     return headers;
   }
 
-  /** Returns the heap use in bytes. */
+  /** Returns the heap use in bytes. It does not grow while a small section is read. */
   public int heldBytes() {
-    return section.length + keptBytes;
+    return section.length + Math.max(INITIAL_BYTES, keptBytes);
   }
 
   /** Returns the heap that the result of {@link #fields} needs, in bytes. */

@@ -141,6 +141,11 @@ public final class IncomingMessage implements AutoCloseable {
     return taken;
   }
 
+  /** Usual mail needs no reservation, so it also passes if its recipients have used the budget. */
+  private void reserveForHooks(long heapBytes) throws InvalidContentException, QueueException {
+    reserve(Math.max(0, heapBytes - HeapBudget.FREE_BYTES));
+  }
+
   private void reserve(long heapBytes) throws InvalidContentException, QueueException {
     switch (heap.take(heapBytes)) {
       case TAKEN -> {}
@@ -169,7 +174,7 @@ public final class IncomingMessage implements AutoCloseable {
       body.update(early, 0, early.length);
       return;
     }
-    reserve(headers.fieldsHeapBytes());
+    reserveForHooks(headers.fieldsHeapBytes());
     MessageInspection started = new MessageInspection(context, hooks);
     inspection = Optional.of(started);
     if (announced.isPresent()) {
@@ -232,7 +237,7 @@ public final class IncomingMessage implements AutoCloseable {
       throws InvalidContentException, QueueException {
     HeaderSectionFilter changed = inspected.headers(headers, received);
     if (changed != headers) {
-      reserve(changed.heldBytes());
+      reserveForHooks(changed.heldBytes());
       headers = changed;
 
       parsedHeaders = Optional.of(seal());
