@@ -3,10 +3,12 @@ package io.mailraft.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -55,11 +57,12 @@ public final class PrivateFiles {
     return !others.isEmpty();
   }
 
-  /** Replaces a file atomically. The new file has mode 0600. */
+  /** Replaces a file atomically. The new file has mode 0600, and is on disk on return. */
   public static void replace(Path file, String text) throws IOException {
     Path temporary = writeBeside(file, text);
     try {
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+      sync(directoryOf(file));
     } finally {
       Files.deleteIfExists(temporary);
     }
@@ -74,6 +77,7 @@ public final class PrivateFiles {
     try {
       // A rename would replace a file that another process created in the meantime.
       Files.createLink(file, temporary);
+      sync(directoryOf(file));
     } catch (FileAlreadyExistsException e) {
       return;
     } finally {
@@ -82,8 +86,20 @@ public final class PrivateFiles {
   }
 
   private static Path writeBeside(Path file, String text) throws IOException {
-    Path directory = createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    Path directory = createDirectories(directoryOf(file));
     Path temporary = Files.createTempFile(directory, ".new-", ".tmp", FILE_MODE);
-    return Files.writeString(temporary, text, UTF_8);
+    // Before the file gets its name: a power cut must not leave an empty file in place of a key.
+    sync(Files.writeString(temporary, text, UTF_8));
+    return temporary;
+  }
+
+  private static Path directoryOf(Path file) {
+    return Objects.requireNonNull(file.toAbsolutePath().getParent());
+  }
+
+  private static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
   }
 }

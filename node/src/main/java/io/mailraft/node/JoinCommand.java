@@ -29,11 +29,13 @@ import java.util.stream.Stream;
 final class JoinCommand {
   static final String HELP =
       """
-      Usage: mailraft node join TOKEN [--name NAME] [--address HOST:PORT]
+      Usage: mailraft node join [--token-file FILE] [--name NAME] [--address HOST:PORT]
                                 [--replace NAME] [-d DIR | -c FILE]
       Makes this machine a node of the cluster that created the token ("mailraft node
       token"). Writes the settings and keys from the cluster to the data directory.
       Start the node afterwards. If interrupted, run the command again.
+        --token-file FILE   file with the token; without it, the command asks for the
+                            token, or reads it from standard input
         --name NAME         name of the new node; without it, the cluster chooses one
         --address HOST:PORT address of this machine for the other nodes; without it,
                             the one from which it reaches them, and port 7100
@@ -68,12 +70,11 @@ final class JoinCommand {
     refuseSecondJoin(config);
     Optional<Setting> id = given(loaded, "node.id");
     refuseContradictions(loaded, id, options);
+    String token = options.readToken();
     DataDirectory.prepare(data);
     try (DataDirectoryLock _ = DataDirectoryLock.take(data)) {
       HostPort address =
-          options.address().isPresent()
-              ? options.address().get()
-              : ClusterJoin.ownAddress(options.token());
+          options.address().isPresent() ? options.address().get() : ClusterJoin.ownAddress(token);
       checkAddress(address);
       refuseToLoseMail(config, out);
       MembershipFile received =
@@ -88,7 +89,7 @@ final class JoinCommand {
                   InstantSource.system(),
                   out::println)
               .join(
-                  options.token(),
+                  token,
                   options.name().or(() -> id.map(Setting::value)),
                   address,
                   options.replaced());

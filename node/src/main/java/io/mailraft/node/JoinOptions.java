@@ -1,6 +1,12 @@
 package io.mailraft.node;
 
 import io.mailraft.config.HostPort;
+import io.mailraft.node.join.ClusterJoin;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -8,18 +14,19 @@ import java.util.Optional;
 /**
  * Options of {@code mailraft node join}.
  *
- * @param token join token
+ * @param tokenFile file with the join token; empty: standard input
  * @param name name of the new node; empty: the cluster chooses one
  * @param address address of the new node for the other nodes; empty: the address of this machine
  * @param replaced member that the new node replaces
  * @param node options that all commands on the data of a node have
  */
 record JoinOptions(
-    String token,
+    Optional<Path> tokenFile,
     Optional<String> name,
     Optional<HostPort> address,
     Optional<String> replaced,
     NodeOptions node) {
+  private static final int TOKEN_CHARS_MAX = 4096;
 
   /**
    * Reads the options.
@@ -31,27 +38,52 @@ record JoinOptions(
     Optional<String> name = take("--name", rest);
     Optional<HostPort> address = take("--address", rest).map(JoinOptions::address);
     Optional<String> replaced = take("--replace", rest);
-    Optional<String> token = Optional.empty();
-    for (int i = 0; i < rest.size() && token.isEmpty(); i++) {
-      if (rest.get(i).startsWith("-")) {
-        i++; // Its value is no token.
-      } else {
-        token = Optional.of(rest.remove(i));
-      }
+    Optional<Path> tokenFile =
+        take("--token-file", rest).filter(file -> !file.equals("-")).map(Path::of);
+    if (arguments.stream().anyMatch(argument -> ClusterJoin.isToken(argument))) {
+      throw new IllegalArgumentException(
+          "the join token must not be an argument, because other users can see arguments; omit it,"
+              + " and the command asks for it, or use --token-file FILE");
     }
     NodeOptions node = NodeOptions.parse(rest);
     if (node.sink().isPresent()) {
       throw new IllegalArgumentException("--sink is an option of mailraft start");
     }
-    return new JoinOptions(
-        token.orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "the join token is missing; \"mailraft node token\" on a running node prints one")),
-        name,
-        address,
-        replaced,
-        node);
+    return new JoinOptions(tokenFile, name, address, replaced, node);
+  }
+
+  /**
+   * Reads the token from the file, the terminal or standard input.
+   *
+   * @throws IllegalArgumentException if there is none
+   */
+  String readToken() throws IOException {
+    String token;
+    Console console = System.console();
+    if (tokenFile.isPresent()) {
+      try (InputStream in = Files.newInputStream(tokenFile.get())) {
+        token = firstLine(in);
+      }
+    } else if (console != null && console.isTerminal()) {
+      char[] typed = console.readPassword("Join token: ");
+      token = typed == null ? "" : new String(typed);
+    } else {
+      token = firstLine(System.in);
+    }
+    if (token.isBlank()) {
+      throw new IllegalArgumentException(
+          "the join token is missing; \"mailraft node token\" on a running node prints one; give it"
+              + " on standard input, or with --token-file FILE");
+    }
+    return token.strip();
+  }
+
+  private static String firstLine(InputStream in) throws IOException {
+    StringBuilder line = new StringBuilder();
+    for (int c = in.read(); c >= 0 && c != '\n' && line.length() < TOKEN_CHARS_MAX; c = in.read()) {
+      line.append((char) c);
+    }
+    return line.toString();
   }
 
   /** Removes an option with a value from arguments, and returns its value. */

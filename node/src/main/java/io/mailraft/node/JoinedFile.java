@@ -86,7 +86,7 @@ final class JoinedFile {
         """
         cannot read %s, but this machine joined a cluster as node %s
         - If the data directory is on another disk, mount it.
-        - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join TOKEN --replace %s".
+        - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join --replace %s".
         - To start a new cluster, delete %s."""
             .formatted(received, node, node, file.get()));
   }

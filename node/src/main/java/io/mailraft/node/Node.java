@@ -657,7 +657,7 @@ final class Node implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IOException("node cannot join its cluster: " + e.getCause(), e);
     }
-    joins.admit(audit);
+    joins.start(audit);
     hooks.awaitFirst();
     warnAboutIgnoredSettings();
     dkimTasks.start();

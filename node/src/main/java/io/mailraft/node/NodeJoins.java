@@ -12,13 +12,23 @@ import io.mailraft.node.join.JoinTokens;
 import io.mailraft.node.secrets.SecretsKey;
 import io.mailraft.node.secrets.SecretsKeyAgreement;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueException;
 import io.mailraft.queue.raft.Member;
 import io.mailraft.queue.raft.PeerCertificates;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Admission of new nodes, and the certificate of this one. */
 final class NodeJoins implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeJoins.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
   private final MailraftConfig config;
   private final Queue queue;
   private final SecretsKey secretsKey;
@@ -26,6 +36,8 @@ final class NodeJoins implements AutoCloseable {
   private final JoinTokens tokens;
   private final CertificateRenewal certificate;
   private final JoinTokenIssuer issuer;
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("keys").factory());
 
   NodeJoins(
       MailraftConfig config, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
@@ -35,7 +47,7 @@ final class NodeJoins implements AutoCloseable {
     InstantSource clock = queue.clusterClock();
     String node = config.node().id();
     this.authority = new ClusterAuthority(secretsKey, agreement, queue::entries, clock);
-    this.tokens = new JoinTokens(queue::entries, clock);
+    this.tokens = new JoinTokens(queue::entries, name -> queue.members().member(name), clock);
     this.certificate =
         new CertificateRenewal(
             node,
@@ -83,8 +95,22 @@ final class NodeJoins implements AutoCloseable {
     }
   }
 
-  /** Admits new nodes from now on, if connections between nodes use TLS. */
-  void admit(AuditEntries audit) {
+  private void review() {
+    try {
+      tokens.deleteUsed(config.node().id());
+    } catch (QueueException e) {
+      LOG.debug("used join token not deleted, retrying", e);
+    } catch (RuntimeException e) {
+      LOG.warn("used join token not deleted, retrying", e);
+    }
+  }
+
+  /**
+   * Starts the periodic tasks. Admits new nodes from now on, if connections between nodes use TLS.
+   */
+  void start(AuditEntries audit) {
+    var _ =
+        thread.scheduleWithFixedDelay(this::review, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     Optional<PeerCertificates> used = queue.peerCertificates();
     if (used.isEmpty()) {
       return;
@@ -103,6 +129,7 @@ final class NodeJoins implements AutoCloseable {
 
   @Override
   public void close() {
+    thread.shutdownNow();
     certificate.close();
   }
 }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "token",
     description = {
-      "Prints a token with which one new machine joins the cluster: \"mailraft node join TOKEN\". The"
+      "Prints a token with which one new machine joins the cluster: \"mailraft node join\" asks for it. The"
           + " token works once. It gives access to the keys of the cluster, so send it like a password.",
       "The first token of a cluster needs --address, because a new node listens only on loopback."
           + " Restart the node afterwards if the command says so.",
@@ -69,7 +69,7 @@ final class NodeTokenCommand implements Callable<Integer> {
               + ".");
     }
     notes.println(
-        "Then run \"mailraft node join TOKEN\" on the new machine, until "
+        "Then run \"mailraft node join\" on the new machine, until "
             + ConsoleText.time(response.getUntilMillis())
             + ". Token:");
     notes.flush();

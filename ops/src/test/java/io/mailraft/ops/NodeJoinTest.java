@@ -109,7 +109,16 @@ class NodeJoinTest {
 
   /** Runs {@code node join}, and returns its output. */
   private String join(String token, int exitStatus) throws Exception {
-    Process process = script("n2", "node", "join", token, "--address", "127.0.0.1:" + ports.get(8));
+    Path file = Files.writeString(directory.resolve("token"), token + "\n");
+    Process process =
+        script(
+            "n2",
+            "node",
+            "join",
+            "--token-file",
+            file.toString(),
+            "--address",
+            "127.0.0.1:" + ports.get(8));
     assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(process.exitValue()).as(log("n2")).isEqualTo(exitStatus);
     return log("n2");
@@ -142,6 +151,11 @@ class NodeJoinTest {
     assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     var _ = startNode("n1");
 
+    Process visible = script("n2", "node", "join", token);
+    assertThat(visible.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(visible.exitValue()).isEqualTo(2);
+    assertThat(log("n2")).contains("must not be an argument").doesNotContain(token);
+
     assertThat(join(token, 0)).contains("this machine is node n2 of cluster mailraft, with n1");
     assertThat(join(token, 74)).contains("this machine is already node n2 of cluster mailraft");
     Process second = startNode("n2");
@@ -166,6 +180,6 @@ class NodeJoinTest {
     Process refused = script("n2", "start");
     assertThat(refused.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(refused.exitValue()).as(log("n2")).isEqualTo(78);
-    assertThat(log("n2")).contains("joined a cluster as node n2", "node join TOKEN --replace n2");
+    assertThat(log("n2")).contains("joined a cluster as node n2", "node join --replace n2");
   }
 }

@@ -9,6 +9,7 @@ import io.mailraft.queue.raft.MemberList;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Replicated list of the members of the cluster. Changes return when they are stored and this node
@@ -44,6 +45,11 @@ public final class ClusterMembers {
   /** Returns all members, and the removed nodes, sorted by name. */
   public List<Member> list() {
     return List.copyOf(current.list().all().values());
+  }
+
+  /** Returns the member or removed node with a name. */
+  public Optional<Member> member(String name) {
+    return current.list().member(name);
   }
 
   /** Returns what the change of a node waits for; empty: nothing that this node knows of. */
@@ -168,11 +174,13 @@ public final class ClusterMembers {
    * before with the same address.
    *
    * @param replaced member that is removed when the new node is active; empty: none
+   * @param keys see {@link Member#keys}
    * @throws QueueException if the name or address is in use, the replaced node is unknown, or the
    *     result is unknown after the timeout. {@link Reason#BUSY}: another machine joins with this
    *     name
    */
-  public void add(String name, HostPort address, Optional<String> replaced) throws QueueException {
+  public void add(String name, HostPort address, Optional<String> replaced, Set<String> keys)
+      throws QueueException {
     var _ =
         store.change(
             list -> {
@@ -208,7 +216,7 @@ public final class ClusterMembers {
                                   clock.millis(),
                                   1 + list.member(name).map(Member::generation).orElse(0L)));
               return new Member(
-                  name, address, Member.State.JOINING, generation, replaced.orElse(""));
+                  name, address, Member.State.JOINING, generation, replaced.orElse(""), keys);
             });
   }
 
@@ -239,6 +247,15 @@ public final class ClusterMembers {
               checkAddress(list, name, address);
               return MemberStore.present(list, name).with(address);
             });
+  }
+
+  /**
+   * Sets the {@link Member#keys} of a member. All nodes close its connections with other keys.
+   *
+   * @throws QueueException if the member is unknown, or the result is unknown after the timeout
+   */
+  public void setKeys(String name, Set<String> keys) throws QueueException {
+    var _ = store.change(list -> MemberStore.present(list, name).withKeys(keys));
   }
 
   /**

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -189,9 +190,10 @@ final class MembershipChangeTest {
       assertThatThrownBy(() -> members.changeAddress("n1", HostPort.parse("127.0.0.1:9")))
           .hasMessageContaining("add a third node first");
       HostPort address = new HostPort("127.0.0.1", FreePorts.free(1).getFirst());
-      members.add("n3", address, Optional.empty());
-      members.add("n3", address, Optional.empty()); // The first reply may have been lost.
-      assertThatThrownBy(() -> members.add("n3", HostPort.parse("127.0.0.1:9"), Optional.empty()))
+      members.add("n3", address, Optional.empty(), Set.of());
+      members.add("n3", address, Optional.empty(), Set.of()); // The first reply may have been lost.
+      assertThatThrownBy(
+              () -> members.add("n3", HostPort.parse("127.0.0.1:9"), Optional.empty(), Set.of()))
           .hasMessageContaining("another machine joins as node n3");
       cluster.sink("n1").manner(Sink.Manner.DELIVER);
       cluster.sink("n2").manner(Sink.Manner.DELIVER);
@@ -216,10 +218,13 @@ final class MembershipChangeTest {
           .hasMessageContaining("no majority")
           .hasMessageContaining("n3");
       assertThatThrownBy(() -> members.remove("n9", true)).hasMessageContaining("unknown node n9");
-      assertThatThrownBy(() -> members.add("n1", HostPort.parse("127.0.0.1:9"), Optional.empty()))
+      assertThatThrownBy(
+              () -> members.add("n1", HostPort.parse("127.0.0.1:9"), Optional.empty(), Set.of()))
           .hasMessageContaining("is a member already");
       assertThatThrownBy(
-              () -> members.add("n4", members.list().getFirst().address(), Optional.empty()))
+              () ->
+                  members.add(
+                      "n4", members.list().getFirst().address(), Optional.empty(), Set.of()))
           .hasMessageContaining("already the address of node n1");
     }
   }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -105,7 +106,7 @@ final class QueueCluster implements AutoCloseable {
     peers.put(node, new HostPort("127.0.0.1", FreePorts.free(1).getFirst()));
     sinks.putIfAbsent(node, new Sink());
     Queue any = running.values().iterator().next();
-    any.members().add(node, peers.get(node), replaced);
+    any.members().add(node, peers.get(node), replaced, Set.of());
     configured.put(
         node,
         any.members().present().stream().collect(Collectors.toMap(Member::name, Member::address)));

@@ -160,10 +160,12 @@ final class MembershipChanges {
         return failed("node token", token);
       }
       cluster.prepareJoin(node);
+      Path tokenFile = node.configFile().resolveSibling(node.id() + ".join-token");
+      Files.writeString(tokenFile, token.output());
       Result joined =
           run(
               node,
-              Stream.of("node", "join", token.output()),
+              Stream.of("node", "join", "--token-file", tokenFile.toString()),
               List.of(
                   "--address",
                   node.raft().getAddress().getHostAddress() + ":" + node.raft().getPort(),

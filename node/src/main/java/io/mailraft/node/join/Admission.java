@@ -11,6 +11,7 @@ import io.mailraft.queue.QueueException;
 import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.raft.Member;
 import io.mailraft.queue.raft.NodeAdmission;
+import io.mailraft.queue.raft.PeerCertificates;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -29,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.IntSupplier;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 /** Admission of machines with a join token, on any member. */
 public final class Admission implements NodeAdmission {
   private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
-  private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,63}");
+  private static final int NAME_CHARS_MAX = 63;
 
   /** Retry times and expiry are wrong on a node with a wrong clock. */
   private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofMinutes(1);
@@ -90,6 +90,7 @@ public final class Admission implements NodeAdmission {
     checkVersionAndClock(request);
     HostPort address = address(request);
     PublicKey key = publicKey(request);
+    checkProof(request, key);
     String name = join(request, address, key);
     JoinResponse.Builder response =
         JoinResponse.newBuilder()
@@ -113,19 +114,29 @@ public final class Admission implements NodeAdmission {
   /** Adds the machine to the members. Returns its name. */
   private String join(JoinRequest request, HostPort address, PublicKey key)
       throws RefusedException {
+    byte[] secret = request.getSecret().toByteArray();
+    Set<String> keys = authority.isPresent() ? Set.of(PeerCertificates.fingerprint(key)) : Set.of();
     Set<String> taken = new HashSet<>();
     while (true) {
       String name = name(request, address, taken);
-      tokens.use(request.getSecret().toByteArray(), key.getEncoded(), name);
+      tokens.use(secret, key.getEncoded(), name, address);
       try {
-        if (!name.equals(request.getReplaced()) || !isActive(name, address)) {
+        if (name.equals(request.getReplaced()) && isActive(name, address)) {
+          members.setKeys(name, keys);
+        } else {
           members.add(
               name,
               address,
-              Optional.of(request.getReplaced()).filter(replaced -> !replaced.isEmpty()));
+              Optional.of(request.getReplaced()).filter(replaced -> !replaced.isEmpty()),
+              keys);
         }
+        tokens.complete(secret, members.member(name).orElseThrow());
         return name;
       } catch (QueueException e) {
+        // After other errors, the member may have been added.
+        if (Set.of(Reason.BUSY, Reason.INVALID, Reason.UNKNOWN).contains(e.reason())) {
+          tokens.release(secret);
+        }
         // Machines that join at the same time can get the same free name at first.
         boolean retry = e.reason() == Reason.BUSY && request.getNode().isEmpty();
         if (!retry || !taken.add(name) || taken.size() == NAMES_MAX) {
@@ -152,6 +163,22 @@ public final class Admission implements NodeAdmission {
               + here
               + "; synchronize both, for example with chrony");
     }
+  }
+
+  private static void checkProof(JoinRequest request, PublicKey key) throws RefusedException {
+    String refusal = "the request is not signed with the private key of the new node";
+    try {
+      if (!JoinProof.isValid(request, key)) {
+        throw new RefusedException(refusal);
+      }
+    } catch (GeneralSecurityException e) {
+      throw new RefusedException(refusal, e);
+    }
+  }
+
+  private static boolean isName(String name) {
+    return name.length() <= NAME_CHARS_MAX
+        && name.chars().allMatch(c -> c == '-' || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'));
   }
 
   private static HostPort address(JoinRequest request) throws RefusedException {
@@ -196,17 +223,21 @@ public final class Admission implements NodeAdmission {
   private String name(JoinRequest request, HostPort address, Set<String> taken)
       throws RefusedException {
     if (!request.getNode().isEmpty()) {
-      if (!NAME.matcher(request.getNode()).matches()) {
+      if (!isName(request.getNode())) {
         throw new RefusedException(
             "the name of a node has 1 to 63 characters (a-z, 0-9, -); use another --name");
       }
       return request.getNode();
     }
+    Optional<String> bound = tokens.name(request.getSecret().toByteArray());
+    if (bound.isPresent()) {
+      return bound.get();
+    }
     if (isActive(request.getReplaced(), address)) {
       return request.getReplaced();
     }
     List<Member> known = members.list();
-    // The machine repeats its request.
+    // The machine repeats its request with another token.
     return known.stream()
         .filter(
             member -> member.state() == Member.State.JOINING && member.address().equals(address))

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renewal of this node's certificate, if the cluster issues it. A certificate is replaced after a
- * third of its validity, or if the host of the node has changed. New connections use it within a
- * second ({@link PeerCertificates}).
+ * third of its validity, or if the host of the node has changed. Its key stays the same, because
+ * the other nodes compare it. New connections use it within a second ({@link PeerCertificates}).
  */
 public final class CertificateRenewal implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);
@@ -99,7 +99,10 @@ public final class CertificateRenewal implements AutoCloseable {
     if (!Files.exists(files.certificate())) {
       // Without a certificate, nodes on one machine share the key, in another file.
       authority.copySecretsKey(secretsKeyFile);
-      renew(names, "missing");
+      KeyPair pair = ClusterAuthority.newKeyPair();
+      List<X509Certificate> chain = authority.issue(node, pair.getPublic(), names);
+      IssuedCertificate.writeAuthorities(files, List.of(chain.getLast()));
+      write(pair, chain, "missing");
       return;
     }
     X509Certificate current = PeerCertificates.certificates(files.certificate()).getFirst();
@@ -111,13 +114,31 @@ public final class CertificateRenewal implements AutoCloseable {
     }
   }
 
+  /** Returns the fingerprint of the key of this node. */
+  String key() throws IOException {
+    return PeerCertificates.fingerprint(
+        PeerCertificates.certificates(files.certificate()).getFirst().getPublicKey());
+  }
+
   private void renew(Set<String> names, String reason) throws IOException {
-    KeyPair pair = ClusterAuthority.newKeyPair();
+    PeerCertificates current = PeerCertificates.open(files);
+    replace(new KeyPair(current.certificate().getPublicKey(), current.privateKey()), names, reason);
+  }
+
+  private void replace(KeyPair pair, Set<String> names, String reason) throws IOException {
     List<X509Certificate> chain = authority.issue(node, pair.getPublic(), names);
+    // After a crash, the replica of this node can have an authority that was replaced since.
+    if (!PeerCertificates.certificates(files.authority()).contains(chain.getLast())) {
+      throw new IOException("the authority of the cluster is not in " + files.authority());
+    }
+    write(pair, chain, reason);
+  }
+
+  private void write(KeyPair pair, List<X509Certificate> chain, String reason) throws IOException {
     new IssuedCertificate(pair.getPrivate(), chain).write(files);
     LOG.info(
-        "certificate of this node issued hosts={} until={} previous=\"{}\"",
-        names,
+        "certificate of this node issued hosts=[{}] until={} previous=\"{}\"",
+        PeerCertificates.hosts(chain.getFirst()),
         chain.getFirst().getNotAfter().toInstant(),
         reason);
   }

@@ -15,9 +15,9 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.MessageDigest;
-import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -64,6 +64,11 @@ public final class ClusterJoin {
     this.program = program;
     this.clock = clock;
     this.progress = progress;
+  }
+
+  /** Returns whether a text looks like a token, and not like the name of a file. */
+  public static boolean isToken(String text) {
+    return JoinToken.resembles(text);
   }
 
   /**
@@ -128,14 +133,15 @@ public final class ClusterJoin {
     KeyPair key = machine.read();
     JoinResponse response =
         call(
-            JoinClient.trusting(token.authority().toByteArray(), clock),
+            JoinClient.trusting(token.authority().toByteArray(), token.keys(), clock),
             token,
             request,
-            key.getPublic());
+            key);
     List<X509Certificate> chain = new ArrayList<>();
     for (ByteString certificate : response.getCertificatesList()) {
       chain.add(ClusterAuthority.certificate(certificate.toByteArray()));
     }
+    IssuedCertificate.writeAuthorities(files, List.of(chain.getLast()));
     new IssuedCertificate(key.getPrivate(), chain).write(files);
     MembershipFile received = write(response);
     machine.delete();
@@ -165,13 +171,22 @@ public final class ClusterJoin {
               + address.host()
               + "; create one for this host, or set --address");
     }
-    return write(call(JoinClient.with(own), token, request, own.certificate().getPublicKey()));
+    return write(
+        call(
+            JoinClient.with(own),
+            token,
+            request,
+            new KeyPair(own.certificate().getPublicKey(), own.privateKey())));
   }
 
   private static JoinResponse call(
-      JoinClient client, JoinToken token, JoinRequest request, PublicKey key) throws IOException {
-    JoinRequest complete =
-        request.toBuilder().setPublicKey(ByteString.copyFrom(key.getEncoded())).build();
+      JoinClient client, JoinToken token, JoinRequest request, KeyPair key) throws IOException {
+    JoinRequest complete;
+    try {
+      complete = JoinProof.sign(request, key);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot sign with the key of this machine: " + e.getMessage(), e);
+    }
     List<String> failures = new ArrayList<>();
     for (HostPort member : token.members()) {
       try {

@@ -17,12 +17,17 @@ import org.bouncycastle.util.io.pem.PemObject;
  */
 record IssuedCertificate(PrivateKey key, List<X509Certificate> chain) {
 
+  /** Sets the authorities that this node trusts. */
+  static void writeAuthorities(PeerCertificateFiles files, List<X509Certificate> authorities)
+      throws IOException {
+    PrivateFiles.replace(files.authority(), pem(authorities.toArray()));
+  }
+
   /**
-   * Writes the files. A crash leaves the previous certificate or the new one, because both have the
-   * same authority.
+   * Writes the certificate and its key. A crash leaves the previous pair or the new one. The node
+   * must trust the authority already.
    */
   void write(PeerCertificateFiles files) throws IOException {
-    PrivateFiles.replace(files.authority(), pem(chain.getLast()));
     // Members send the authority with their certificate, so that new nodes can recognize it.
     PrivateFiles.replace(
         files.certificate(),

@@ -6,7 +6,10 @@ import io.mailraft.api.member.JoinTicket;
 import io.mailraft.config.HostPort;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 
 /**
@@ -15,12 +18,24 @@ import java.util.zip.CRC32;
  * @param secret known only to the cluster and the owner of the token
  * @param authority fingerprint of the authority that issues the certificates of the members
  * @param members Raft addresses of members
+ * @param keys fingerprints of the keys of these members; empty with own certificates
  * @param ownCertificates whether the operator issues the certificates of the nodes
  */
 record JoinToken(
-    ByteString secret, ByteString authority, List<HostPort> members, boolean ownCertificates) {
+    ByteString secret,
+    ByteString authority,
+    List<HostPort> members,
+    Set<String> keys,
+    boolean ownCertificates) {
   /** Marks the text, so that people and scanners for leaked secrets recognize it. */
   private static final String PREFIX = "mailraft-join-";
+
+  /** Characters of the secret and the authority, which each token has. */
+  private static final int CONTENT_CHARS_MIN = 64;
+
+  static boolean resembles(String text) {
+    return text.startsWith(PREFIX) && text.length() >= PREFIX.length() + CONTENT_CHARS_MIN;
+  }
 
   /** Returns the form for operators: letters, digits, hyphens and underscores. */
   String text() {
@@ -29,6 +44,7 @@ record JoinToken(
             .setSecret(secret)
             .setAuthority(authority)
             .addAllAddresses(members.stream().map(HostPort::toString).toList())
+            .addAllKeys(keys.stream().sorted().map(ByteString::fromHex).toList())
             .setOwnCertificates(ownCertificates)
             .build()
             .toByteArray();
@@ -60,6 +76,9 @@ record JoinToken(
             read.getSecret(),
             read.getAuthority(),
             read.getAddressesList().stream().map(HostPort::parse).toList(),
+            read.getKeysList().stream()
+                .map(key -> HexFormat.of().formatHex(key.toByteArray()))
+                .collect(Collectors.toSet()),
             read.getOwnCertificates());
       }
     } catch (IllegalArgumentException | InvalidProtocolBufferException e) {

@@ -13,9 +13,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Issuer of join tokens on a member. It prepares the member for other nodes: with a certificate,
@@ -112,11 +114,13 @@ public final class JoinTokenIssuer {
       authority.createIfMissing(cluster);
       // Before the address changes: a node without a certificate cannot start with such an address.
       certificate.renewIfNeeded(next.host());
+      queue.members().setKeys(node, Set.of(certificate.key()));
     }
     if (!next.equals(current)) {
       queue.members().changeAddress(node, next);
     }
     long untilMillis = clock.instant().plus(validity).toEpochMilli();
+    List<Member> contacts = contacts();
     JoinToken token =
         new JoinToken(
             tokens.create(validity),
@@ -124,7 +128,8 @@ public final class JoinTokenIssuer {
                 ownCertificates
                     ? used.get().authorities().getFirst()
                     : PeerCertificates.fingerprint(authority.certificate().orElseThrow())),
-            addresses(next),
+            contacts.stream().map(Member::address).toList(),
+            contacts.stream().flatMap(member -> member.keys().stream()).collect(Collectors.toSet()),
             ownCertificates);
     return CreateJoinTokenResponse.newBuilder()
         .setToken(token.text())
@@ -151,14 +156,12 @@ public final class JoinTokenIssuer {
         .toList();
   }
 
-  /** Returns this node's address, then those of other members. */
-  private List<HostPort> addresses(HostPort own) {
-    List<HostPort> addresses = new ArrayList<>(List.of(own));
-    activeMembers().stream()
-        .filter(member -> !member.name().equals(node))
-        .map(Member::address)
-        .limit(ADDRESSES_MAX - 1)
-        .forEach(addresses::add);
-    return addresses;
+  /** Returns this node, then other members. */
+  private List<Member> contacts() {
+    return Stream.concat(
+            queue.members().member(node).stream(),
+            activeMembers().stream().filter(member -> !member.name().equals(node)))
+        .limit(ADDRESSES_MAX)
+        .toList();
   }
 }

@@ -3,10 +3,12 @@ package io.mailraft.node.join;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.credentials.StoredJoinToken;
+import io.mailraft.config.HostPort;
 import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.KeyValueStore.Change;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.raft.Member;
 import io.mailraft.queue.raft.NodeAdmission.RefusedException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -17,11 +19,14 @@ import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * Replicated join tokens. Only their hashes are stored. A token admits one machine, which is
- * identified by its public key and can repeat its request.
+ * identified by its key, under one name and address. The machine can repeat its request until it is
+ * an active member.
  */
 public final class JoinTokens {
   private static final String NAMESPACE = "join-tokens";
@@ -31,13 +36,19 @@ public final class JoinTokens {
   private static final int TOKENS_MAX = 200;
 
   private final Supplier<KeyValueStore> entries;
+  private final Function<String, Optional<Member>> members;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
 
   /**
+   * @param members returns the member or removed node with a name
    * @param clock clock of the cluster
    */
-  public JoinTokens(Supplier<KeyValueStore> entries, InstantSource clock) {
+  public JoinTokens(
+      Supplier<KeyValueStore> entries,
+      Function<String, Optional<Member>> members,
+      InstantSource clock) {
+    this.members = members;
     this.entries = entries;
     this.clock = clock;
   }
@@ -81,25 +92,62 @@ public final class JoinTokens {
     var _ = find(secret);
   }
 
+  /** Returns the name to which a token is bound; empty if there is none yet. */
+  Optional<String> name(byte[] secret) throws RefusedException {
+    return Optional.of(find(secret).token().getNode()).filter(name -> !name.isEmpty());
+  }
+
   /**
-   * Binds a token to a machine.
+   * Binds a token to a machine, before the machine is added to the members.
    *
-   * @param machine public key of the machine
+   * @param machine public key of the machine, which has proved that it has the private key
    * @param node name that the machine gets
-   * @throws RefusedException if another machine has used the token, or the result is unknown
+   * @throws RefusedException if the token is bound to another machine, name or address, or the
+   *     result is unknown
    */
-  void use(byte[] secret, byte[] machine, String node) throws RefusedException {
+  void use(byte[] secret, byte[] machine, String node, HostPort address) throws RefusedException {
     Found found = find(secret);
     ByteString user = ByteString.copyFrom(hash(machine));
     StoredJoinToken stored = found.token();
     if (!stored.getUsedBy().isEmpty() && !stored.getUsedBy().equals(user)) {
       throw used();
     }
+    if (!stored.getNode().isEmpty()
+        && !(stored.getNode().equals(node) && stored.getAddress().equals(address.toString()))) {
+      throw new RefusedException(
+          "this join token was used for node %s at %s; use the same name and address, or create another token with \"mailraft node token\""
+              .formatted(stored.getNode(), stored.getAddress()));
+    }
+    write(found, stored.toBuilder().setUsedBy(user).setNode(node).setAddress(address.toString()));
+  }
+
+  /** Lets the machine use another name or address, because the cluster has refused this one. */
+  void release(byte[] secret) throws RefusedException {
+    Found found = find(secret);
+    if (!found.token().hasGeneration()) {
+      write(found, found.token().toBuilder().clearNode().clearAddress());
+    }
+  }
+
+  /**
+   * Binds a token to a member for ever. Call this method before the machine gets any key.
+   *
+   * @throws RefusedException if the token has got another name meanwhile, or was deleted
+   */
+  void complete(byte[] secret, Member member) throws RefusedException {
+    Found found = find(secret);
+    if (!found.token().getNode().equals(member.name())) {
+      throw used();
+    }
+    write(found, found.token().toBuilder().setGeneration(member.generation()));
+  }
+
+  private void write(Found found, StoredJoinToken.Builder next) throws RefusedException {
     Change change =
         new Change(
             NAMESPACE,
             found.row().key(),
-            Optional.of(stored.toBuilder().setUsedBy(user).setNode(node).build().toByteString()),
+            Optional.of(next.build().toByteString()),
             found.row().revision());
     try {
       if (!entries.get().write(List.of(change))) {
@@ -108,6 +156,39 @@ public final class JoinTokens {
     } catch (QueueException e) {
       throw new RefusedException(e.getMessage() + "; try again", e);
     }
+  }
+
+  /**
+   * Deletes the tokens with which a running node has joined, as soon as it is active. Only the node
+   * itself knows that it runs: a machine that has lost its data is an active member all the time.
+   */
+  public void deleteUsed(String node) throws QueueException {
+    if (members.apply(node).filter(member -> member.state() == Member.State.ACTIVE).isPresent()) {
+      delete(token -> token.hasGeneration() && token.getNode().equals(node));
+    }
+  }
+
+  /** Deletes all tokens. */
+  void deleteAll() throws QueueException {
+    delete(_ -> true);
+  }
+
+  private void delete(Predicate<StoredJoinToken> selected) throws QueueException {
+    for (KeyValueTable.Row row : entries.get().list(NAMESPACE, "", "", 2 * TOKENS_MAX)) {
+      if (selected.test(parse(row).token())) {
+        entries.get().delete(NAMESPACE, row.key());
+      }
+    }
+  }
+
+  /** Returns whether the member that has used a token was removed since. */
+  private boolean hasLeft(StoredJoinToken token) {
+    return token.hasGeneration()
+        && members
+            .apply(token.getNode())
+            .filter(member -> member.generation() == token.getGeneration())
+            .filter(member -> member.isPresent() && member.state() != Member.State.REMOVING)
+            .isEmpty();
   }
 
   private static RefusedException used() {
@@ -128,10 +209,11 @@ public final class JoinTokens {
             .get()
             .get(NAMESPACE, key(secret))
             .map(JoinTokens::parse)
+            .filter(each -> !hasLeft(each.token()))
             .orElseThrow(
                 () ->
                     new RefusedException(
-                        "the join token is unknown or has expired; create another one with"
+                        "the join token is unknown, was used, or has expired; create another one with"
                             + " \"mailraft node token\""));
     if (!found.until().isAfter(clock.instant())) {
       throw new RefusedException(

@@ -50,6 +50,10 @@ class JoinTokensTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final byte[] MACHINE = "key of a machine".getBytes(UTF_8);
 
+  private static final HostPort ADDRESS = new HostPort("192.0.2.2", 7100);
+
+  private final KeyPair machine = ClusterAuthority.newKeyPair();
+  private final List<String> joined = new CopyOnWriteArrayList<>();
   private volatile Instant now = Instant.now();
   private Path directory;
   private Queue queue;
@@ -63,7 +67,7 @@ class JoinTokensTest {
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     SecretsKeyAgreement agreement =
         new SecretsKeyAgreement("n1", key, queue::entries, () -> List.of("n1"));
-    tokens = new JoinTokens(queue::entries, () -> now);
+    tokens = new JoinTokens(queue::entries, queue.members()::member, () -> now);
     authority = new ClusterAuthority(key, agreement, queue::entries, () -> now);
     // The key-value store needs the format level of this version.
     Await.until(TIMEOUT, "secrets can be stored", () -> agreement.problem().isEmpty());
@@ -75,8 +79,8 @@ class JoinTokensTest {
     queue.close();
   }
 
-  private void assertRefused(byte[] secret, byte[] machine, String message) {
-    assertThatThrownBy(() -> tokens.use(secret, machine, "n2"))
+  private void assertRefused(byte[] secret, byte[] key, String message) {
+    assertThatThrownBy(() -> tokens.use(secret, key, "n2", ADDRESS))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining(message);
   }
@@ -87,11 +91,11 @@ class JoinTokensTest {
     assertThat(queue.entries().list("join-tokens", "", "", 10).toString())
         .doesNotContain(ByteString.copyFrom(secret).toString());
     tokens.check(secret);
-    tokens.use(secret, MACHINE, "n2");
-    tokens.use(secret, MACHINE, "n3");
+    tokens.use(secret, MACHINE, "n2", ADDRESS);
+    tokens.use(secret, MACHINE, "n2", ADDRESS);
     assertRefused(
         secret, "another key".getBytes(UTF_8), "another machine has used this join token");
-    assertRefused("guess".getBytes(UTF_8), MACHINE, "unknown or has expired");
+    assertRefused("guess".getBytes(UTF_8), MACHINE, "unknown, was used, or has expired");
   }
 
   @Test
@@ -101,47 +105,82 @@ class JoinTokensTest {
     now = before.plus(Duration.ofMinutes(5));
     assertRefused(secret, MACHINE, "the join token expired at ");
     var _ = tokens.create(Duration.ofMinutes(5));
-    assertRefused(secret, MACHINE, "unknown or has expired");
+    assertRefused(secret, MACHINE, "unknown, was used, or has expired");
     now = before;
   }
 
   private void assertNotAdmitted(Admission admission, JoinRequest request, String message) {
-    assertThatThrownBy(() -> admission.admit(request, "192.0.2.2"))
+    assertThatThrownBy(() -> admission.admit(JoinProof.sign(request, machine), "192.0.2.2"))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining(message);
   }
 
+  private Admission admission() throws Exception {
+    return new Admission(
+        new ClusterConfig(
+            "example",
+            1,
+            ClusterConfig.REPLICAS,
+            Map.of(),
+            Optional.empty(),
+            directory,
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(5)),
+        queue.members(),
+        tokens,
+        Optional.of(authority),
+        SecretsKey.open(directory.resolve("secrets.key")),
+        queue::formatLevel,
+        (caller, node) -> joined.add(node + " from " + caller),
+        () -> now);
+  }
+
+  private JoinRequest request() throws Exception {
+    return JoinRequest.newBuilder()
+        .setSecret(tokens.create(Duration.ofHours(1)))
+        .setAddress("192.0.2.2:7100")
+        .setPublicKey(ByteString.copyFrom(machine.getPublic().getEncoded()))
+        .setVersion("0.0.9")
+        .setLevel(queue.formatLevel())
+        .setClockMillis(now.toEpochMilli())
+        .build();
+  }
+
+  @Test
+  void i12_a_used_token_needs_the_private_key_and_keeps_its_name_and_address() throws Exception {
+    Admission admission = admission();
+    JoinRequest request = request().toBuilder().setNode("mx").setAddress("192.0.2.40:7100").build();
+    JoinRequest signed = JoinProof.sign(request, machine);
+    assertThat(admission.admit(signed, "192.0.2.40").getSecretsKey()).isNotEmpty();
+    assertThat(queue.members().member("mx").orElseThrow().keys())
+        .containsExactly(PeerCertificates.fingerprint(machine.getPublic()));
+
+    KeyPair publicOnly =
+        new KeyPair(machine.getPublic(), ClusterAuthority.newKeyPair().getPrivate());
+    for (JoinRequest forged :
+        List.of(
+            request,
+            JoinProof.sign(request, publicOnly),
+            signed.toBuilder().setReplaced("n1").build())) {
+      assertThatThrownBy(() -> admission.admit(forged, "192.0.2.66"))
+          .isInstanceOf(RefusedException.class)
+          .hasMessageContaining("not signed with the private key");
+    }
+    String bound = "was used for node mx at 192.0.2.40:7100";
+    assertNotAdmitted(admission, request.toBuilder().setNode("other").build(), bound);
+    assertNotAdmitted(admission, request.toBuilder().setAddress("192.0.2.41:7100").build(), bound);
+    // A refusal does not free the name of an admitted machine.
+    assertNotAdmitted(admission, request.toBuilder().setReplaced("nobody").build(), "unknown node");
+    assertNotAdmitted(admission, request.toBuilder().setNode("other").build(), bound);
+
+    assertThat(queue.members().remove("mx", true)).isTrue();
+    assertNotAdmitted(admission, request, "unknown, was used");
+  }
+
   @Test
   void a_machine_needs_the_right_version_and_clock() throws Exception {
-    List<String> joined = new CopyOnWriteArrayList<>();
-    Admission admission =
-        new Admission(
-            new ClusterConfig(
-                "example",
-                1,
-                ClusterConfig.REPLICAS,
-                Map.of(),
-                Optional.empty(),
-                directory,
-                Duration.ofSeconds(1),
-                Duration.ofSeconds(5)),
-            queue.members(),
-            tokens,
-            Optional.of(authority),
-            SecretsKey.open(directory.resolve("secrets.key")),
-            queue::formatLevel,
-            (caller, node) -> joined.add(node + " from " + caller),
-            () -> now);
-    KeyPair machine = ClusterAuthority.newKeyPair();
-    JoinRequest request =
-        JoinRequest.newBuilder()
-            .setSecret(tokens.create(Duration.ofHours(1)))
-            .setAddress("192.0.2.2:7100")
-            .setPublicKey(ByteString.copyFrom(machine.getPublic().getEncoded()))
-            .setVersion("0.0.9")
-            .setLevel(queue.formatLevel())
-            .setClockMillis(now.toEpochMilli())
-            .build();
+    Admission admission = admission();
+    JoinRequest request = request();
     assertNotAdmitted(
         admission, request.toBuilder().setLevel(0).build(), "version 0.0.9, which cannot read");
     assertNotAdmitted(
@@ -153,7 +192,7 @@ class JoinTokensTest {
 
     // The refusals have not used up the token, and a repeated request has the same result.
     for (int i = 0; i < 2; i++) {
-      JoinResponse response = admission.admit(request, "192.0.2.2");
+      JoinResponse response = admission.admit(JoinProof.sign(request, machine), "192.0.2.2");
       assertThat(response.getNode()).isEqualTo("n2");
       assertThat(response.getPeersMap()).containsKey("n1").containsEntry("n2", "192.0.2.2:7100");
       X509Certificate issued =
@@ -171,12 +210,24 @@ class JoinTokensTest {
             .setReplaced(first.name())
             .setAddress(first.address().toString())
             .build();
-    assertThat(admission.admit(returning, "127.0.0.1").getNode()).isEqualTo("n1");
+    assertThat(admission.admit(JoinProof.sign(returning, machine), "127.0.0.1").getNode())
+        .isEqualTo("n1");
     assertNotAdmitted(
         admission,
-        returning.toBuilder().setNode("n1").setAddress("192.0.2.3:7100").build(),
+        returning.toBuilder()
+            .setSecret(tokens.create(Duration.ofHours(1)))
+            .setNode("n1")
+            .setAddress("192.0.2.3:7100")
+            .build(),
         "node n1 is a member already");
-    assertThat(queue.members().list()).contains(first);
+    assertThat(queue.members().list())
+        .contains(first.withKeys(Set.of(PeerCertificates.fingerprint(machine.getPublic()))));
+
+    // n1 is active, and n2 is not.
+    tokens.deleteUsed("n1");
+    tokens.deleteUsed("n2");
+    assertNotAdmitted(admission, returning, "unknown, was used");
+    tokens.check(request.getSecret().toByteArray());
     assertMachinesCanJoinTogether(admission, request);
   }
 
@@ -189,7 +240,7 @@ class JoinTokensTest {
               .setSecret(tokens.create(Duration.ofHours(1)))
               .setAddress("192.0.2." + number + ":7100")
               .build();
-      machines.add(() -> admission.admit(own, "192.0.2.2").getNode());
+      machines.add(() -> admission.admit(JoinProof.sign(own, machine), "192.0.2.2").getNode());
     }
     Set<String> names = new TreeSet<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -207,6 +258,7 @@ class JoinTokensTest {
             ByteString.copyFromUtf8("secret"),
             ByteString.copyFromUtf8("authority"),
             List.of(new HostPort("192.0.2.1", 7100), new HostPort("2001:db8::1", 7100)),
+            Set.of("0a1b", "2c3d"),
             true);
     String text = token.text();
     assertThat(text).matches("mailraft-join-[A-Za-z0-9_-]+");
@@ -253,6 +305,7 @@ class JoinTokensTest {
       renewal.renewIfNeeded("127.0.0.1");
       certificates.reload();
       X509Certificate second = certificates.certificate();
+      assertThat(second.getPublicKey()).isEqualTo(first.getPublicKey());
       assertThat(second.getNotAfter().toInstant()).isAfter(before.plus(Duration.ofDays(120)));
 
       renewal.renewIfNeeded("mx.example.com");

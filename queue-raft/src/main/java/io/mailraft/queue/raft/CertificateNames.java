@@ -8,6 +8,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -20,13 +21,18 @@ record CertificateNames(List<String> dnsNames, List<InetAddress> addresses) {
 
   /** Returns the names of the peer's certificate; none if there is no readable certificate. */
   static CertificateNames of(@Nullable SSLSession session) {
+    return certificate(session).map(CertificateNames::ofCertificate).orElse(NONE);
+  }
+
+  /** Returns the certificate of the peer; empty if there is no readable one. */
+  static Optional<X509Certificate> certificate(@Nullable SSLSession session) {
     try {
       Certificate[] chain = session == null ? new Certificate[0] : session.getPeerCertificates();
       return chain.length > 0 && chain[0] instanceof X509Certificate certificate
-          ? ofCertificate(certificate)
-          : NONE;
+          ? Optional.of(certificate)
+          : Optional.empty();
     } catch (SSLPeerUnverifiedException e) {
-      return NONE;
+      return Optional.empty();
     }
   }
 

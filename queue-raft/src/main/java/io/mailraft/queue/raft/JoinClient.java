@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
@@ -50,9 +51,10 @@ public final class JoinClient {
    * Returns a client without a certificate.
    *
    * @param authority fingerprint of the only authority whose members are trusted
+   * @param keys {@link Member#keys} of the trusted members
    */
-  public static JoinClient trusting(byte[] authority, InstantSource clock) {
-    return new JoinClient(new PinnedAuthority(authority, clock), Optional.empty());
+  public static JoinClient trusting(byte[] authority, Set<String> keys, InstantSource clock) {
+    return new JoinClient(new PinnedAuthority(authority, keys, clock), Optional.empty());
   }
 
   /** Returns a client with a certificate from the operator, which trusts the same authority. */

@@ -97,7 +97,8 @@ public record MemberList(
                     throw new IllegalArgumentException("unknown state of " + member.getName());
               },
               member.getGeneration(),
-              member.getReplaces()));
+              member.getReplaces(),
+              Set.copyOf(member.getKeysList())));
     }
     Map<String, ReplicaPlacement.Nodes> placed = new LinkedHashMap<>();
     for (StoredReplicas shard : stored.getPlacementList()) {
@@ -142,7 +143,8 @@ public record MemberList(
                               case REMOVED -> StoredMemberState.STORED_MEMBER_REMOVED;
                             })
                         .setGeneration(member.generation())
-                        .setReplaces(member.replaces())));
+                        .setReplaces(member.replaces())
+                        .addAllKeys(member.keys())));
     return stored.build();
   }
 

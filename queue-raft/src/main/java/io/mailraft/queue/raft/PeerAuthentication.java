@@ -2,6 +2,7 @@ package io.mailraft.queue.raft;
 
 import io.mailraft.api.link.CallFrame;
 import io.mailraft.api.member.RegistrationRequest;
+import io.mailraft.config.PeerCertificateFiles;
 import io.mailraft.queue.raft.ratis.CheckedCall;
 import io.mailraft.queue.raft.ratis.RaftPortConnections;
 import io.mailraft.queue.raft.ratis.SecretCredentials;
@@ -28,6 +29,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,11 +38,12 @@ import org.slf4j.LoggerFactory;
  * Authentication of the caller of every method of the Raft port. All calls except those of other
  * nodes, and of new nodes to the {@link JoinService}, are rejected.
  *
- * <p>With TLS, the certificate of the caller must contain the host of a member. Without TLS, the
- * caller must prove that it knows the {@link ClusterSecret}. Several nodes can share a host or the
- * secret, so a call can come from any of a set of nodes. A request must name one of them as its
- * sender. Requests of unknown types are rejected. The rejected requests include those of Ratis'
- * client and admin services, which this program uses only inside its own process.
+ * <p>With TLS, the certificate of the caller must contain the host of a member. If the cluster
+ * issues the certificates, it must also have one of the {@link Member#keys} of this member. Without
+ * TLS, the caller must prove that it knows the {@link ClusterSecret}. Several nodes can share a
+ * host or the secret, so a call can come from any of a set of nodes. A request must name one of
+ * them as its sender. Requests of unknown types are rejected. The rejected requests include those
+ * of Ratis' client and admin services, which this program uses only inside its own process.
  */
 public final class PeerAuthentication implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAuthentication.class);
@@ -91,7 +94,15 @@ public final class PeerAuthentication implements ServerInterceptor {
     return authentication;
   }
 
+  /** Sets the TLS context of the port, if the cluster issues the certificates. */
+  public void use(OpenSslServerSessionContext sessions) {
+    connections.use(sessions);
+  }
+
   private void follow(MemberList list) {
+    // The newest list: this one can lack the key of a node that has connected meanwhile.
+    connections.closeUnless(
+        key -> members.list().present().stream().anyMatch(member -> member.canHave(key)));
     try {
       useSecret(list);
     } catch (IOException | StoreException e) {
@@ -137,6 +148,24 @@ public final class PeerAuthentication implements ServerInterceptor {
       call.close(fault.get(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
+    SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    Optional<String> key =
+        settings
+            .tls()
+            .filter(PeerCertificateFiles::issued)
+            .flatMap(_ -> CertificateNames.certificate(session))
+            .map(certificate -> PeerCertificates.fingerprint(certificate.getPublicKey()));
+    if (caller != null && key.isPresent()) {
+      // Before the list is read, so that the next change of the list finds this connection.
+      connections.onKey(caller, key.get());
+      if (members.list().all().values().stream().noneMatch(member -> member.canHave(key.get()))) {
+        log(call, "the key of the certificate belongs to no member of the cluster");
+        // A member whose key was replaced connects again with its new certificate.
+        connections.close(caller);
+        return new ServerCall.Listener<>() {};
+      }
+    }
     Set<String> callers = new TreeSet<>();
     String reason;
     Map<String, Member> known = members.list().all();
@@ -153,11 +182,10 @@ public final class PeerAuthentication implements ServerInterceptor {
               ? "the call has no proof of the cluster secret"
               : "the caller has another secret; all nodes need the same cluster.secretFile";
     } else {
-      SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       CertificateNames names = CertificateNames.of(session);
       known.forEach(
           (node, member) -> {
-            if (names.include(member.address().host())) {
+            if (names.include(member.address().host()) && key.map(member::canHave).orElse(true)) {
               callers.add(node);
             }
           });
@@ -169,7 +197,6 @@ public final class PeerAuthentication implements ServerInterceptor {
       call.close(Status.UNAUTHENTICATED.withDescription(reason), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     if (caller != null) {
       connections.onAuthenticated(caller);
     }

@@ -1,10 +1,7 @@
 package io.mailraft.queue.raft;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.Objects.requireNonNull;
 
-import com.google.re2j.Matcher;
-import com.google.re2j.Pattern;
 import io.mailraft.config.PeerCertificateFiles;
 import io.mailraft.queue.store.StoreException;
 import java.io.ByteArrayInputStream;
@@ -17,14 +14,17 @@ import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.Principal;
 import java.security.PrivateKey;
-import java.security.Signature;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
@@ -38,8 +38,6 @@ import org.jspecify.annotations.Nullable;
  * the last {@link #reload}. Open connections are not affected.
  */
 public final class PeerCertificates {
-  private static final Pattern PEM =
-      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END ([A-Z0-9 ]+)-----");
   private static final byte[] TEST_DATA = "proof".getBytes(US_ASCII);
 
   private final PeerCertificateFiles files;
@@ -47,6 +45,8 @@ public final class PeerCertificates {
 
   /** Still needed by handshakes that began before the last {@link #reload}. */
   private volatile Loaded previous;
+
+  private volatile Supplier<Optional<MemberList>> members = Optional::empty;
 
   /**
    * Content of the files.
@@ -92,6 +92,11 @@ public final class PeerCertificates {
     current = loaded;
   }
 
+  /** Returns the files. */
+  public PeerCertificateFiles files() {
+    return files;
+  }
+
   /** Returns whether the cluster issues the certificates, so that new nodes have none. */
   public boolean issued() {
     return files.issued();
@@ -114,9 +119,46 @@ public final class PeerCertificates {
     return CertificateNames.ofCertificate(certificate).include(host);
   }
 
+  /** Returns the hosts of a certificate, for people. */
+  public static String hosts(X509Certificate certificate) {
+    return CertificateNames.ofCertificate(certificate).toString();
+  }
+
   /** Returns the fingerprint of an authority: the SHA-256 of its public key. */
   public static byte[] fingerprint(X509Certificate authority) {
     return PinnedAuthority.fingerprint(authority);
+  }
+
+  /** Returns the SHA-256 of a public key, in hexadecimal. */
+  public static String fingerprint(PublicKey key) {
+    return HexFormat.of().formatHex(PinnedAuthority.fingerprint(key));
+  }
+
+  /** Returns the private key of this node. */
+  public PrivateKey privateKey() {
+    return current.key();
+  }
+
+  /**
+   * Connects only to the {@link Member#keys} of these members from now on. The authority is not
+   * enough, because each node that was ever a member can issue certificates.
+   */
+  void restrictTo(CurrentMembers known) {
+    members = () -> Optional.of(known.list());
+  }
+
+  private void checkMember(X509Certificate certificate) throws CertificateException {
+    String key = fingerprint(certificate.getPublicKey());
+    Optional<MemberList> list = members.get();
+    if (list.isPresent()
+        && list.get().present().stream()
+            .noneMatch(
+                member ->
+                    member.keys().isEmpty()
+                        ? isFor(certificate, member.address().host())
+                        : member.keys().contains(key))) {
+      throw new CertificateException("the key " + key + " belongs to no member of the cluster");
+    }
   }
 
   /** Returns the key manager for both sides of connections. */
@@ -133,7 +175,8 @@ public final class PeerCertificates {
     List<X509Certificate> chain = certificates(files.certificate());
     PrivateKey key = privateKey(files.key(), chain.getFirst().getPublicKey().getAlgorithm());
     try {
-      if (!isKeyPair(key, chain.getFirst())) {
+      if (!Signatures.isValid(
+          chain.getFirst().getPublicKey(), TEST_DATA, Signatures.sign(key, TEST_DATA))) {
         throw new IOException(files.key() + " is not the private key of " + files.certificate());
       }
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -197,31 +240,18 @@ public final class PeerCertificates {
 
   private static List<byte[]> blocks(Path file, String type) throws IOException {
     List<byte[]> found = new ArrayList<>();
-    Matcher blocks = PEM.matcher(Files.readString(file, US_ASCII));
-    while (blocks.find()) {
-      if (requireNonNull(blocks.group(1)).equals(type)
-          && requireNonNull(blocks.group(3)).equals(type)) {
-        found.add(Base64.getMimeDecoder().decode(blocks.group(2)));
+    String text = Files.readString(file, US_ASCII);
+    String begin = "-----BEGIN " + type + "-----";
+    int from = text.indexOf(begin);
+    while (from >= 0) {
+      int to = text.indexOf("-----END " + type + "-----", from + begin.length());
+      if (to < 0) {
+        break;
       }
+      found.add(Base64.getMimeDecoder().decode(text.substring(from + begin.length(), to)));
+      from = text.indexOf(begin, to);
     }
     return found;
-  }
-
-  private static boolean isKeyPair(PrivateKey key, X509Certificate certificate)
-      throws GeneralSecurityException {
-    String algorithm =
-        switch (key.getAlgorithm()) {
-          case "RSA" -> "SHA256withRSA";
-          case "EC" -> "SHA256withECDSA";
-          default -> key.getAlgorithm();
-        };
-    Signature signature = Signature.getInstance(algorithm);
-    signature.initSign(key);
-    signature.update(TEST_DATA);
-    byte[] signed = signature.sign();
-    signature.initVerify(certificate.getPublicKey());
-    signature.update(TEST_DATA);
-    return signature.verify(signed);
   }
 
   /**
@@ -289,7 +319,10 @@ public final class PeerCertificates {
     }
   }
 
-  /** Trust manager of the current authority. */
+  /**
+   * Trust manager of the current authorities. {@link PeerAuthentication} checks the keys of
+   * clients.
+   */
   private final class Trust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
@@ -301,6 +334,7 @@ public final class PeerCertificates {
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
       current.trust().checkServerTrusted(chain, authType, engine);
+      checkMember(chain[0]);
     }
 
     @Override
@@ -313,6 +347,7 @@ public final class PeerCertificates {
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
       current.trust().checkServerTrusted(chain, authType, socket);
+      checkMember(chain[0]);
     }
 
     @Override
@@ -325,6 +360,7 @@ public final class PeerCertificates {
     public void checkServerTrusted(X509Certificate[] chain, String authType)
         throws CertificateException {
       current.trust().checkServerTrusted(chain, authType);
+      checkMember(chain[0]);
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
@@ -14,16 +15,19 @@ import java.time.temporal.ChronoUnit;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Trust in the members of one cluster, for a machine that knows only the fingerprint of its
- * authority. A member sends the certificate of the authority with its own.
+ * authority, and those of the keys of some members. A member sends the certificate of the authority
+ * with its own.
  */
 final class PinnedAuthority extends X509ExtendedTrustManager {
   private final byte[] fingerprint;
+  private final Set<String> keys;
   private final InstantSource clock;
 
   /** Why the last certificate was rejected; null if it was accepted. */
@@ -31,16 +35,22 @@ final class PinnedAuthority extends X509ExtendedTrustManager {
 
   /**
    * @param fingerprint {@link #fingerprint} of the authority
+   * @param keys {@link Member#keys} of the members
    */
-  PinnedAuthority(byte[] fingerprint, InstantSource clock) {
+  PinnedAuthority(byte[] fingerprint, Set<String> keys, InstantSource clock) {
+    this.keys = Set.copyOf(keys);
     this.fingerprint = fingerprint.clone();
     this.clock = clock;
   }
 
   /** Returns the SHA-256 of the public key of an authority. */
   static byte[] fingerprint(X509Certificate authority) {
+    return fingerprint(authority.getPublicKey());
+  }
+
+  static byte[] fingerprint(PublicKey key) {
     try {
-      return MessageDigest.getInstance("SHA-256").digest(authority.getPublicKey().getEncoded());
+      return MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK has SHA-256", e);
     }
@@ -62,10 +72,11 @@ final class PinnedAuthority extends X509ExtendedTrustManager {
 
   private void verify(X509Certificate[] chain, @Nullable String host) throws CertificateException {
     X509Certificate certificate = chain[0];
-    if (!isIssued(certificate, List.of(chain))) {
+    if (!isIssued(certificate, List.of(chain))
+        || !keys.contains(PeerCertificates.fingerprint(certificate.getPublicKey()))) {
       throw new CertificateException(
-          "the node belongs to another cluster than the join token, or somebody intercepts the"
-              + " connection");
+          "the node belongs to another cluster than the join token, its keys were replaced after the token was created,"
+              + " or somebody intercepts the connection");
     }
     Instant now = clock.instant();
     try {

@@ -157,6 +157,7 @@ public final class RaftHost implements AutoCloseable {
     this.catchingUp = catchingUp;
     this.services = services;
     this.certificates = settings.tls().map(PeerCertificates::open);
+    certificates.filter(PeerCertificates::issued).ifPresent(issued -> issued.restrictTo(members));
     // A node that catches up gets the number of groups from the other nodes.
     this.connections = new RaftPortConnections(catchingUp ? GROUPS_MAX : groups.size());
     this.properties = RatisProperties.of(settings);

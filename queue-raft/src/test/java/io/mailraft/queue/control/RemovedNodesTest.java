@@ -17,6 +17,7 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.MemoryStore;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Removed nodes in the state of the control group. */
@@ -50,7 +51,8 @@ final class RemovedNodesTest {
   }
 
   private void set(String name, Member.State state) {
-    members = members.with(new Member(name, new HostPort("192.0.2.1", 7100), state, 0, ""));
+    members =
+        members.with(new Member(name, new HostPort("192.0.2.1", 7100), state, 0, "", Set.of()));
     EntryChange.Builder change =
         EntryChange.newBuilder()
             .setNamespace(NodeDrains.NAMESPACE)

@@ -17,6 +17,7 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -85,7 +86,19 @@ class JoinServiceTest {
   }
 
   private JoinClient client(InstantSource clock) {
-    return JoinClient.trusting(certificates.authorities().getFirst(), clock);
+    return JoinClient.trusting(certificates.authorities().getFirst(), keys(), clock);
+  }
+
+  private Set<String> keys() {
+    return Set.of(PeerCertificates.fingerprint(certificates.certificate().getPublicKey()));
+  }
+
+  @Test
+  void i12_a_machine_sends_its_token_only_to_the_members_in_it() {
+    assertFailure(
+        JoinClient.trusting(certificates.authorities().getFirst(), Set.of("0a1b"), now),
+        member,
+        "somebody intercepts the connection");
   }
 
   private void assertFailure(JoinClient client, HostPort to, String message) {
@@ -111,7 +124,9 @@ class JoinServiceTest {
   @Test
   void a_machine_trusts_only_the_authority_in_its_token() {
     assertFailure(
-        JoinClient.trusting(new byte[32], now), member, "belongs to another cluster than the join");
+        JoinClient.trusting(new byte[32], keys(), now),
+        member,
+        "belongs to another cluster than the join");
     assertFailure(
         client(now), new HostPort("localhost", member.port()), "valid for 127.0.0.1, not for");
     Instant future = Instant.parse("2100-01-01T00:00:00Z");

@@ -6,6 +6,7 @@ import io.mailraft.config.HostPort;
 import io.mailraft.queue.raft.Member.State;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,7 @@ class ReplicaPlacementTest {
 
   private static MemberList with(
       MemberList list, String node, State state, String replaces, String... shards) {
-    Member member = new Member(node, new HostPort("127.0.0.1", 7000), state, 0, replaces);
+    Member member = new Member(node, new HostPort("127.0.0.1", 7000), state, 0, replaces, Set.of());
     return list.with(member).placed(list, List.of(shards));
   }
 

@@ -2,6 +2,12 @@ package io.mailraft.queue.raft.ratis;
 
 import io.mailraft.queue.peer.UnauthenticatedConnections;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
@@ -14,6 +20,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChann
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionContext;
 
 /**
  * Limit of unauthenticated connections to the Raft port ({@link UnauthenticatedConnections}).
@@ -42,6 +49,18 @@ public final class RaftPortConnections implements AutoCloseable {
 
   private final UnauthenticatedConnections unauthenticated =
       new UnauthenticatedConnections(UNAUTHENTICATED_MAX);
+
+  /** All open connections: those of members, and a limited number of others. */
+  private final Map<SocketAddress, Connection> open = new ConcurrentHashMap<>();
+
+  private final AtomicLong sessionContexts = new AtomicLong();
+  private volatile Optional<OpenSslServerSessionContext> sessions = Optional.empty();
+
+  /**
+   * @param key fingerprint of the caller's key; empty before its first call, and without an issued
+   *     certificate
+   */
+  private record Connection(Runnable close, Optional<String> key) {}
 
   /**
    * Starts no threads until a port is opened.
@@ -108,7 +127,51 @@ public final class RaftPortConnections implements AutoCloseable {
                 .eventLoop()
                 .execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
     unauthenticated.add(caller, close);
-    var _ = channel.closeFuture().addListener(done -> unauthenticated.onClosed(caller, close));
+    open.put(caller, new Connection(close, Optional.empty()));
+    var _ =
+        channel
+            .closeFuture()
+            .addListener(
+                done -> {
+                  unauthenticated.onClosed(caller, close);
+                  open.computeIfPresent(
+                      caller, (_, known) -> known.close().equals(close) ? null : known);
+                });
+  }
+
+  /** Sets the TLS sessions of the port. */
+  public void use(OpenSslServerSessionContext context) {
+    sessions = Optional.of(context);
+  }
+
+  /** Notes the fingerprint of the key in the certificate of a caller. */
+  public void onKey(SocketAddress caller, String key) {
+    open.computeIfPresent(caller, (_, known) -> new Connection(known.close(), Optional.of(key)));
+  }
+
+  /** Closes the connections whose keys are not accepted any more, with their open calls. */
+  public void closeUnless(Predicate<String> accepted) {
+    forgetSessions();
+    for (Connection connection : open.values()) {
+      if (connection.key().filter(accepted.negate()).isPresent()) {
+        connection.close().run();
+      }
+    }
+  }
+
+  /** Closes the connection of a caller. */
+  public void close(SocketAddress caller) {
+    forgetSessions();
+    Optional.ofNullable(open.get(caller)).ifPresent(connection -> connection.close().run());
+  }
+
+  /** A resumed TLS session would have the previous certificate of its caller. */
+  private void forgetSessions() {
+    sessions.ifPresent(
+        context ->
+            context.setSessionIdContext(
+                Long.toString(sessionContexts.incrementAndGet())
+                    .getBytes(StandardCharsets.US_ASCII)));
   }
 
   /** Keeps a connection open, because a node has authenticated over it. */

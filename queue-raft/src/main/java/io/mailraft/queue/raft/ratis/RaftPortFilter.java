@@ -29,6 +29,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
@@ -70,7 +71,7 @@ public final class RaftPortFilter {
         (builder, _) ->
             services
                 .apply(
-                    forNewNodes(builder, tls)
+                    forNewNodes(builder, tls, authentication)
                         .intercept(new RequestFilter(backlogs, starting, catchingUp)))
                 // gRPC calls the last interceptor first.
                 .intercept(authentication));
@@ -84,9 +85,16 @@ public final class RaftPortFilter {
    * for this.
    */
   private static NettyServerBuilder forNewNodes(
-      NettyServerBuilder server, Optional<PeerCertificates> tls) {
+      NettyServerBuilder server,
+      Optional<PeerCertificates> tls,
+      PeerAuthentication authentication) {
     return tls.filter(PeerCertificates::issued)
-        .map(certificates -> server.sslContext(serverTls(certificates)))
+        .map(
+            certificates -> {
+              SslContext context = serverTls(certificates);
+              authentication.use((OpenSslServerSessionContext) context.sessionContext());
+              return server.sslContext(context);
+            })
         .orElse(server);
   }
 
