@@ -23,7 +23,8 @@
  * only entries that it knows to be the leader's ({@code RaftPortFilter}). Any majority can elect a
  * node that has all committed entries: also members with an empty log ({@code RaftPortFilter}), as
  * soon as they are reachable again ({@code PeerConnections}), and if requests of the last leader
- * never ended ({@code StuckFollowerWorkaround}).
+ * never ended ({@code StuckFollowerWorkaround}). An entry is committed even if its acknowledgements
+ * are lost with their connections ({@code PromptCommitAppender}).
  *
  * <h2>Threads</h2>
  *

@@ -26,6 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /** Cluster of nodes with one group each, in this process, with real logs, databases and sockets. */
 public final class TestCluster implements AutoCloseable {
@@ -41,6 +43,7 @@ public final class TestCluster implements AutoCloseable {
   private Duration openingTime = Duration.ZERO;
   private Duration electionTimeout = Duration.ofMillis(300);
   private Optional<SilentLinks> links = Optional.empty();
+  private UnaryOperator<NettyServerBuilder> services = UnaryOperator.identity();
 
   public TestCluster(
       Path directory,
@@ -87,6 +90,12 @@ public final class TestCluster implements AutoCloseable {
     return this;
   }
 
+  /** Adds an interceptor to the Raft ports of the nodes. */
+  TestCluster withInterceptor(ServerInterceptor interceptor) {
+    services = server -> server.intercept(interceptor);
+    return this;
+  }
+
   /** Makes the nodes call each other through these links. */
   public TestCluster withLinks(SilentLinks silentLinks) {
     links = Optional.of(silentLinks);
@@ -119,8 +128,7 @@ public final class TestCluster implements AutoCloseable {
   public RaftHost start(String node) throws IOException {
     LedgerStateMachine stateMachine = new LedgerStateMachine(openingTime);
     RaftHost host =
-        new RaftHost(
-            settings(node), List.of(new GroupSpec(GROUP, stateMachine)), UnaryOperator.identity());
+        new RaftHost(settings(node), List.of(new GroupSpec(GROUP, stateMachine)), services);
     host.start();
     running.put(node, host);
     stateMachines.put(node, stateMachine);

@@ -19,9 +19,19 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  * <p>While a follower is down and there is nothing to send, the appender of Ratis checks for
  * entries in a loop without a delay. The loop uses a part of a core for each group that this node
  * leads. This class waits until the next heartbeat is due or an entry arrives.
+ *
+ * <p>If a connection ends after the follower has stored an entry, the acknowledgement is lost.
+ * Ratis does not send the entry again, and replies to heartbeats acknowledge no entries. A next
+ * entry would, but it waits for the commit of this one. So this class sends the entry again.
  */
 final class PromptCommitAppender extends GrpcLogAppender {
   private static final long NONE = -1;
+  private static final long RESEND_AFTER_NANOS = 300_000_000;
+
+  /** Entry whose acknowledgement seems lost, and since when. Used by the thread of the appender. */
+  private long lostIndex = NONE;
+
+  private long lostSinceNanos;
 
   /** Index that must be reported as committed. Written by the apply thread only. */
   private volatile long requestedIndex = NONE;
@@ -53,9 +63,27 @@ final class PromptCommitAppender extends GrpcLogAppender {
         && !hasPendingDataRequests();
   }
 
+  private void resendIfAcknowledgementLost() {
+    long last = getRaftLog().getNextIndex() - 1;
+    if (getFollower().getNextIndex() != last + 1
+        || getFollower().getMatchIndex() >= last
+        || getRaftLog().getLastCommittedIndex() >= last
+        || hasPendingDataRequests()) {
+      lostIndex = NONE;
+    } else if (lostIndex != last) {
+      // Ratis may be processing the acknowledgement just now.
+      lostIndex = last;
+      lostSinceNanos = System.nanoTime();
+    } else if (System.nanoTime() - lostSinceNanos >= RESEND_AFTER_NANOS) {
+      lostIndex = NONE;
+      getFollower().decreaseNextIndex(last);
+    }
+  }
+
   @Override
   public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
       throws RaftLogIOException {
+    resendIfAcknowledgementLost();
     AppendEntriesRequestProto request =
         super.newAppendEntriesRequest(callId, heartbeat || hasUnsentCommit());
     if (request != null && request.hasPreviousLog()) {
