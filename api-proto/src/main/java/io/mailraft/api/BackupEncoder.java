@@ -6,6 +6,7 @@ import io.mailraft.api.backup.BackupRecord;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.function.Function;
 
 /** Encoder of the content of a backup file, whose format is in {@code backup.proto}. */
 public final class BackupEncoder {
@@ -19,7 +20,8 @@ public final class BackupEncoder {
     append(ByteString.copyFromUtf8(MAGIC));
   }
 
-  static MessageDigest sha256() {
+  /** Returns a new hash function, that of the checksum. */
+  public static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
@@ -41,10 +43,19 @@ public final class BackupEncoder {
     append(framed(record));
   }
 
-  /** Adds the last record, with the hash of all others. */
-  public void end(BackupEnd end) {
+  /**
+   * Adds the last record, with the hash of all others.
+   *
+   * @param mac returns the authentication code of the last record
+   */
+  public void end(BackupEnd end, Function<BackupEnd, ByteString> mac) {
     ByteString sha256 = ByteString.copyFrom(hash.digest());
-    append(framed(BackupRecord.newBuilder().setEnd(end.toBuilder().setSha256(sha256)).build()));
+    BackupEnd hashed = end.toBuilder().setSha256(sha256).build();
+    append(
+        framed(
+            BackupRecord.newBuilder()
+                .setEnd(hashed.toBuilder().setMac(mac.apply(hashed)))
+                .build()));
   }
 
   private static ByteString framed(BackupRecord record) {

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
 import java.io.BufferedInputStream;
@@ -12,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -30,13 +28,14 @@ public final class BackupReader implements AutoCloseable {
   private long position;
 
   /**
-   * Opens a file.
+   * Begins to read a file.
    *
+   * @param content decrypted content of the file; this reader closes it
    * @throws IOException if the file cannot be read, or is not a backup of a known format
    */
-  public BackupReader(Path file) throws IOException {
+  public BackupReader(Path file, InputStream content) throws IOException {
     this.file = file;
-    this.in = new BufferedInputStream(Files.newInputStream(file), 1 << 16);
+    this.in = new BufferedInputStream(content, 1 << 16);
     try {
       byte[] magic = in.readNBytes(BackupEncoder.MAGIC.length());
       String text = new String(magic, US_ASCII);
@@ -51,23 +50,6 @@ public final class BackupReader implements AutoCloseable {
     } catch (IOException e) {
       in.close();
       throw e;
-    }
-  }
-
-  /**
-   * Reads the whole file and verifies its checksum.
-   *
-   * @return the last record
-   * @throws IOException if the file is incomplete or damaged
-   */
-  public static BackupEnd verify(Path file) throws IOException {
-    try (BackupReader reader = new BackupReader(file)) {
-      reader.header();
-      BackupRecord record = reader.next();
-      while (!record.hasEnd()) {
-        record = reader.next();
-      }
-      return record.getEnd();
     }
   }
 
@@ -105,6 +87,12 @@ public final class BackupReader implements AutoCloseable {
       record = BackupRecord.parseFrom(content);
     } catch (InvalidProtocolBufferException e) {
       throw damaged(String.valueOf(e.getMessage()));
+    }
+    // The checksum does not cover the last record.
+    if (record.hasEnd()
+        && !Arrays.equals(
+            content, BackupRecord.newBuilder().setEnd(record.getEnd()).build().toByteArray())) {
+      throw damaged("the last record was changed");
     }
     if (record.hasEnd()) {
       if (!Arrays.equals(hash.digest(), record.getEnd().getSha256().toByteArray())) {

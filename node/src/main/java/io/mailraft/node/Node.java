@@ -251,7 +251,12 @@ final class Node implements AutoCloseable {
             onFatalError);
     SecretsKey secretsKey = SecretsKey.open(config.secretsKeyFile());
     SecretsKeyAgreement agreement =
-        new SecretsKeyAgreement(config.node().id(), secretsKey, queue::entries, this::liveNodes);
+        new SecretsKeyAgreement(
+            config.node().id(),
+            secretsKey,
+            config.node().secretsKeyFile().isPresent(),
+            queue::entries,
+            this::liveNodes);
     this.secrets = new SecretStore(secretsKey, agreement, queue::entries);
     this.dkimKeys = new DkimKeys(secretsKey, agreement, queue::entries, clock);
     this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue::entries, clock);
@@ -626,7 +631,7 @@ final class Node implements AutoCloseable {
                     replies,
                     rewritingTrial()),
                 new QueueAdminService(queue, InstantSource.system()),
-                new NodeService(queue.drains(), queue.members(), joins.tokens()),
+                new NodeService(queue.drains(), queue.members(), joins.tokens(), joins.rotations()),
                 new KeysService(secrets, dkimKeys),
                 backups,
                 new SuppressionService(suppressionList),
@@ -736,6 +741,7 @@ final class Node implements AutoCloseable {
 
   private List<String> notices() {
     List<String> notices = new ArrayList<>(webhookControl.problems());
+    joins.rotations().notice().ifPresent(notices::addFirst);
     certificateNotice().ifPresent(notices::addFirst);
     sinkNotice().ifPresent(notices::addFirst);
     return notices;
@@ -743,6 +749,7 @@ final class Node implements AutoCloseable {
 
   private List<String> noticesWithoutWebhooks() {
     List<String> notices = new ArrayList<>(clusterNotices.list());
+    joins.rotations().notice().ifPresent(notices::add);
     certificateNotice().ifPresent(notices::add);
     sinkNotice().ifPresent(notices::add);
     return notices;

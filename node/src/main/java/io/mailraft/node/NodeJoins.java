@@ -9,14 +9,22 @@ import io.mailraft.node.join.CertificateRenewal;
 import io.mailraft.node.join.ClusterAuthority;
 import io.mailraft.node.join.JoinTokenIssuer;
 import io.mailraft.node.join.JoinTokens;
+import io.mailraft.node.join.RotationLeader;
+import io.mailraft.node.join.RotationMember;
+import io.mailraft.node.join.RotationOrders;
 import io.mailraft.node.secrets.SecretsKey;
 import io.mailraft.node.secrets.SecretsKeyAgreement;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.raft.Member;
 import io.mailraft.queue.raft.PeerCertificates;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -24,7 +32,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Admission of new nodes, and the certificate of this one. */
+/** Admission of new nodes, the certificate of this one, and the rotation of the keys. */
 final class NodeJoins implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeJoins.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -36,6 +44,14 @@ final class NodeJoins implements AutoCloseable {
   private final JoinTokens tokens;
   private final CertificateRenewal certificate;
   private final JoinTokenIssuer issuer;
+  private final SecretsKeyAgreement agreement;
+  private final RotationOrders rotations;
+  private final RotationMember rotationMember;
+  private final RotationLeader rotationLeader;
+
+  /** Last failure of each periodic task, which is logged once. Used only by {@link #thread}. */
+  private final Map<String, String> failures = new HashMap<>();
+
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("keys").factory());
 
@@ -70,6 +86,16 @@ final class NodeJoins implements AutoCloseable {
             tokens,
             DefaultAddresses.find(),
             clock);
+    this.agreement = agreement;
+    Path data = config.node().dataDir();
+    this.rotations = new RotationOrders(data, queue, secretsKey, agreement);
+    this.rotationMember = new RotationMember(node, data, queue, secretsKey, agreement, certificate);
+    this.rotationLeader =
+        new RotationLeader(config.cluster().name(), queue, secretsKey, authority, tokens);
+  }
+
+  RotationOrders rotations() {
+    return rotations;
   }
 
   /** Returns the address on which this node listens for other nodes after its next start. */
@@ -95,13 +121,28 @@ final class NodeJoins implements AutoCloseable {
     }
   }
 
+  private interface Task {
+    void run() throws QueueException, IOException, GeneralSecurityException;
+  }
+
   private void review() {
+    run("read the key for secrets", secretsKey::reload);
+    run("report the key for secrets", agreement::announce);
+    run("delete used join tokens", () -> tokens.deleteUsed(config.node().id()));
+    run("take part in the key rotation", rotationMember::review);
+    run("advance the key rotation", rotationLeader::review);
+  }
+
+  private void run(String what, Task task) {
     try {
-      tokens.deleteUsed(config.node().id());
+      task.run();
+      failures.remove(what);
     } catch (QueueException e) {
-      LOG.debug("used join token not deleted, retrying", e);
-    } catch (RuntimeException e) {
-      LOG.warn("used join token not deleted, retrying", e);
+      LOG.debug("cannot {} without a majority, retrying", what, e);
+    } catch (IOException | GeneralSecurityException | RuntimeException e) {
+      if (!thread.isShutdown() && !e.toString().equals(failures.put(what, e.toString()))) {
+        LOG.warn("cannot {}, retrying cause=\"{}\"", what, e.toString());
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 package io.mailraft.ops;
 
-import io.mailraft.api.BackupReader;
 import io.mailraft.api.admin.CreateBackupRequest;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
@@ -8,6 +7,7 @@ import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,8 +35,8 @@ import picocli.CommandLine.Spec;
       "Writes the state of the cluster to a file, while the cluster works: the cluster document with"
           + " its versions, accounts, secrets, DKIM keys, the suppression list, suspensions and the"
           + " audit log. With --queue, also the queued messages with their content.",
-      "The secrets are encrypted. Without their key, which is in a file of each node, they cannot be"
-          + " restored. The command prints the name of this file.",
+      "With a passphrase, the whole file is encrypted. Without one, only the secrets are. A restore also needs the"
+          + " key for secrets, which is in a file of each node. The command prints the name of this file.",
       "Exit status: 0; 1 if the file cannot be written; 2 if the command line is wrong; 3 if the"
           + " node cannot be reached."
     },
@@ -56,6 +57,7 @@ final class BackupCommand implements Callable<Integer> {
   @Option(names = "--queue", description = "Includes queued messages with their content.")
   private boolean queue;
 
+  @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
   @Mixin private ServerOptions options = new ServerOptions();
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -66,9 +68,9 @@ final class BackupCommand implements Callable<Integer> {
         Files.isDirectory(target)
             ? target.resolve("mailraft-" + TIME.format(now) + ".backup")
             : target;
+    Optional<BackupCipher> cipher = passphrase.forWriting().map(BackupCipher::create);
     try (AdminClient client = options.client()) {
-      write(client, file.toAbsolutePath());
-      print(file);
+      print(file, write(client, file.toAbsolutePath(), cipher));
       return 0;
     } catch (FileAlreadyExistsException e) {
       spec.commandLine().getErr().println("mailraft: " + file + " exists; choose another name");
@@ -82,7 +84,8 @@ final class BackupCommand implements Callable<Integer> {
   }
 
   /** Writes to a temporary file first, so that the file is complete whenever it exists. */
-  private void write(AdminClient client, Path file) throws AdminException, IOException {
+  private BackupFile write(AdminClient client, Path file, Optional<BackupCipher> cipher)
+      throws AdminException, IOException {
     if (Files.exists(file)) {
       throw new FileAlreadyExistsException(file.toString());
     }
@@ -91,27 +94,32 @@ final class BackupCommand implements Callable<Integer> {
     temporary.toFile().deleteOnExit(); // if the command is interrupted
     try {
       try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-        client.createBackup(
-            CreateBackupRequest.newBuilder().setAuthor(CurrentUser.name()).setQueue(queue).build(),
-            Channels.newOutputStream(channel));
+        CreateBackupRequest request =
+            CreateBackupRequest.newBuilder().setAuthor(CurrentUser.name()).setQueue(queue).build();
+        OutputStream out = Channels.newOutputStream(channel);
+        if (cipher.isPresent()) {
+          try (OutputStream encrypting = cipher.get().encrypt(out)) {
+            client.createBackup(request, encrypting);
+          }
+        } else {
+          client.createBackup(request, out);
+        }
         channel.force(true);
       }
-      var _ = BackupReader.verify(temporary);
+      BackupFile checked = new BackupFile(temporary, cipher);
       Files.move(temporary, file);
       try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
         channel.force(true);
       }
+      return checked;
     } finally {
       Files.deleteIfExists(temporary);
     }
   }
 
-  private void print(Path file) throws IOException {
-    BackupHeader header;
-    try (BackupReader reader = new BackupReader(file)) {
-      header = reader.header();
-    }
-    BackupEnd end = BackupReader.verify(file);
+  private void print(Path file, BackupFile backup) throws IOException {
+    BackupHeader header = backup.header();
+    BackupEnd end = backup.end();
     PrintWriter out = spec.commandLine().getOut();
     out.println(
         "%s: %d bytes, %d versions of the cluster document, %d entries, %s"
@@ -123,10 +131,16 @@ final class BackupCommand implements Callable<Integer> {
                 header.getQueue()
                     ? end.getMessages() + " messages"
                     : "no messages (--queue includes them)"));
-    if (!header.getSecretsKey().isEmpty()) {
-      out.println(
-          "Its secrets need the key in %s on node %s. Keep a copy of this file in another place."
-              .formatted(header.getSecretsKeyFile(), header.getNode()));
+    out.println(
+        "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
+            .formatted(header.getSecretsKeyFile(), header.getNode()));
+    if (!backup.isEncrypted()) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              "mailraft: warning: the backup is not encrypted, so whoever gets the file can read %sthe cluster document, the suppression list and the hashes of passwords; use %s"
+                  .formatted(
+                      header.getQueue() ? "the queued mail, " : "", PassphraseOptions.SOURCES));
     }
   }
 }

@@ -5,7 +5,8 @@ import picocli.CommandLine.Command;
 /** Commands for the nodes of a cluster. */
 @Command(
     name = "node",
-    description = "Adds, drains and removes nodes, and repairs the data of a stopped node.",
+    description =
+        "Adds, drains and removes nodes, replaces their keys, and repairs the data of a stopped node.",
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
     synopsisSubcommandLabel = "COMMAND",
@@ -15,6 +16,7 @@ import picocli.CommandLine.Command;
       NodeDrainCommand.class,
       NodeUndrainCommand.class,
       NodeRemoveCommand.class,
+      NodeRotateKeysCommand.class,
       NodeCommand.Rejoin.class,
       NodeCommand.Recover.class
     })

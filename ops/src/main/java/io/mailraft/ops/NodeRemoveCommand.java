@@ -134,5 +134,9 @@ final class NodeRemoveCommand implements Callable<Integer> {
                 : node
                     + " leaves the cluster"
                     + (member.getWaitsFor().isEmpty() ? "" : ": " + member.getWaitsFor())));
+    if (member.getState() == MemberState.MEMBER_REMOVED) {
+      out.println(
+          "Its disk has the keys of the cluster. Unless you erase it, replace them: mailraft node rotate-keys");
+    }
   }
 }

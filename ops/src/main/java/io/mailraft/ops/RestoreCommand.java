@@ -1,9 +1,7 @@
 package io.mailraft.ops;
 
-import io.mailraft.api.BackupReader;
 import io.mailraft.api.admin.BeginRestoreRequest;
 import io.mailraft.api.admin.RestoreRecordsRequest;
-import io.mailraft.api.admin.RestoreRecordsResponse;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
@@ -29,14 +27,13 @@ import picocli.CommandLine.Spec;
     name = "restore",
     description = {
       "Restores a backup into a new cluster. Refuses to change a cluster that is in use.",
-      "An interrupted restore can be repeated with the same file.",
+      "A changed or incomplete file is refused before anything is restored. An interrupted restore can be repeated with the same file.",
       "Exit status: 0; 1 if the file is damaged or the cluster refuses it; 2 if the command line is"
           + " wrong; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class)
 final class RestoreCommand implements Callable<Integer> {
-  private static final int BATCH_BYTES = 1 << 20;
 
   /** Long enough for an election. */
   private static final Duration BATCH_TIMEOUT = Duration.ofMinutes(1);
@@ -49,6 +46,19 @@ final class RestoreCommand implements Callable<Integer> {
       description = "Omits secrets and DKIM keys, because the file with their key is lost.")
   private boolean withoutSecrets;
 
+  @Option(
+      names = "--old-key",
+      description =
+          "Accepts an unencrypted backup from before \"mailraft node rotate-keys\". Whoever has the old key could have changed it.")
+  private boolean oldKey;
+
+  @Option(
+      names = "--unverified",
+      description =
+          "Accepts an unencrypted backup that cannot be authenticated, because the key for secrets is lost. Whoever can write to the file could have changed it.")
+  private boolean unverified;
+
+  @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
   @Mixin private ServerOptions options = new ServerOptions();
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -57,11 +67,10 @@ final class RestoreCommand implements Callable<Integer> {
     BackupEnd end;
     BackupHeader header;
     try (AdminClient client = options.client()) {
-      end = BackupReader.verify(file);
-      try (BackupReader reader = new BackupReader(file)) {
-        header = reader.header();
-        restore(client, header, reader);
-      }
+      BackupFile backup = BackupFile.open(file, passphrase.forReading());
+      header = backup.header();
+      end = backup.end();
+      restore(client, backup);
     } catch (NoSuchFileException e) {
       throw new ParameterException(spec.commandLine(), "there is no file " + file, e);
     } catch (IOException e) {
@@ -89,28 +98,28 @@ final class RestoreCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void restore(AdminClient client, BackupHeader header, BackupReader reader)
-      throws AdminException, IOException {
+  private void restore(AdminClient client, BackupFile backup) throws AdminException, IOException {
+    String id = backup.header().getId();
     BeginRestoreRequest begin =
         BeginRestoreRequest.newBuilder()
-            .setBackup(header.getId())
-            .setHeader(BackupRecord.newBuilder().setHeader(header).build().toByteString())
+            .setBackup(id)
+            .setHeader(BackupRecord.newBuilder().setHeader(backup.header()).build().toByteString())
+            .setEnd(BackupRecord.newBuilder().setEnd(backup.end()).build().toByteString())
             .setAuthor(CurrentUser.name())
             .setWithoutSecrets(withoutSecrets)
+            // The passphrase has authenticated an encrypted file.
+            .setOldKey(oldKey || backup.isEncrypted())
+            .setUnverified(unverified || backup.isEncrypted())
             .build();
     var _ = client.backups(options.timeout(), stub -> stub.beginRestore(begin));
-    RestoreRecordsResponse response = RestoreRecordsResponse.getDefaultInstance();
-    while (!response.getComplete()) {
-      RestoreRecordsRequest.Builder batch =
-          RestoreRecordsRequest.newBuilder().setBackup(header.getId());
-      long bytes = 0;
-      BackupRecord record;
-      do {
-        record = reader.next();
-        batch.addRecords(record.toByteString());
-        bytes += record.getSerializedSize();
-      } while (!record.hasEnd() && bytes < BATCH_BYTES);
-      response = client.backups(BATCH_TIMEOUT, stub -> stub.restoreRecords(batch.build()));
-    }
+    backup.read(
+        records -> {
+          RestoreRecordsRequest batch =
+              RestoreRecordsRequest.newBuilder()
+                  .setBackup(id)
+                  .addAllRecords(records.stream().map(BackupRecord::toByteString).toList())
+                  .build();
+          var _ = client.backups(BATCH_TIMEOUT, stub -> stub.restoreRecords(batch));
+        });
   }
 }

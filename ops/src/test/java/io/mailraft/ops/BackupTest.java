@@ -1,7 +1,11 @@
 package io.mailraft.ops;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.BackupEncoder;
+import io.mailraft.api.backup.BackupEnd;
+import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryLedger;
@@ -15,6 +19,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -85,6 +93,74 @@ class BackupTest {
     return Files.write(backup.resolveSibling(name), content);
   }
 
+  /** Returns a backup with another address in the suppression list, and a correct checksum. */
+  private static Path forged(Path backup) throws Exception {
+    BackupFile original = BackupFile.open(backup, Optional.empty());
+    BackupEncoder encoder = new BackupEncoder();
+    encoder.add(BackupRecord.newBuilder().setHeader(original.header()).build());
+    List<BackupRecord> records = new ArrayList<>();
+    original.read(records::addAll);
+    for (BackupRecord record : records.subList(0, records.size() - 1)) {
+      String bytes = record.toByteString().toString(ISO_8859_1);
+      encoder.add(BackupRecord.parseFrom(bytes.replace("ada@", "eve@").getBytes(ISO_8859_1)));
+    }
+    encoder.end(original.end(), BackupEnd::getMac);
+    return Files.write(backup.resolveSibling("forged"), encoder.take().toByteArray());
+  }
+
+  @Test
+  void backups_from_before_and_after_a_rotation_are_restored() throws Exception {
+    String older = directory.resolve("older.backup").toString();
+    Path later = directory.resolve("later.backup");
+    Path key = directory.resolve("secrets.key");
+    String passphrase =
+        Files.writeString(directory.resolve("passphrase"), "correct horse battery\n").toString();
+    String wrong =
+        Files.writeString(directory.resolve("wrong"), "incorrect horse battery").toString();
+    String brief = Files.writeString(directory.resolve("brief"), "horse").toString();
+    try (LocalCluster lost = start()) {
+      NodeProcess node = lost.node("n1");
+      run(node, 0, "suppression", "add", "ada@example.net", "--reason", "asked");
+      run(node, 0, "dkim", "generate", "example.com", "--selector", "s1");
+      run(node, 0, "backup", older);
+      assertThat(run(node, 0, "node", "rotate-keys"))
+          .contains("replaced on n1", "has no certificate");
+      assertThat(run(node, 2, "backup", "--passphrase-file", brief, later.toString()))
+          .contains("too short");
+      assertThat(run(node, 0, "backup", "--passphrase-file", passphrase, later.toString()))
+          .doesNotContain("warning");
+      Files.copy(node.dataDirectory().resolve("secrets.key"), key);
+    }
+    assertThat(Files.readString(later, ISO_8859_1)).doesNotContain("example", "suppression");
+    byte[] content = Files.readAllBytes(later);
+    Path truncated =
+        Files.write(directory.resolve("truncated"), Arrays.copyOf(content, content.length - 1));
+
+    try (LocalCluster cluster = start()) {
+      NodeProcess node = cluster.node("n1");
+      String file = later.toString();
+      assertThat(run(node, 1, "restore", older, "--without-secrets")).contains("--unverified");
+      assertThat(run(node, 1, "restore", file)).contains("is encrypted");
+      assertThat(run(node, 1, "restore", file, "--passphrase-file", wrong))
+          .contains("passphrase is wrong");
+      assertThat(run(node, 1, "restore", older, "--passphrase-file", passphrase))
+          .contains("not an encrypted backup");
+      assertThat(run(node, 1, "restore", truncated.toString(), "--passphrase-file", passphrase))
+          .contains("damaged");
+      assertThat(run(node, 1, "restore", file, "--passphrase-file", passphrase))
+          .contains("secrets and DKIM keys");
+      run(node, 0, "restore", file, "--passphrase-file", passphrase, "--without-secrets");
+      assertThat(run(node, 0, "suppression", "list")).contains("ada@example.net");
+    }
+    try (LocalCluster cluster = start()) {
+      NodeProcess node = cluster.node("n1");
+      useKey(cluster, key);
+      assertThat(run(node, 1, "restore", older)).contains("was replaced since", "--old-key");
+      run(node, 0, "restore", older, "--old-key");
+      assertThat(run(node, 0, "dkim", "list")).contains("example.com", "s1");
+    }
+  }
+
   @Test
   void a_new_cluster_gets_the_state_of_a_lost_one() throws Exception {
     Path backup = directory.resolve("cluster.backup");
@@ -98,6 +174,7 @@ class BackupTest {
       run(node, 0, "dkim", "generate", "example.com", "--selector", "s1");
       run(node, 0, "suspend", "--zone", "default", "--reason", "maintenance");
       run(node, 0, "account", "add", "shop", "--generate");
+      run(node, 0, "account", "login");
       for (int number = 0; number < MESSAGES; number++) {
         submit(node, TestMessage.of(1, number, number == 0 ? 2_000_000 : 1000, 4));
       }
@@ -115,7 +192,8 @@ class BackupTest {
           .contains(
               MESSAGES + " messages",
               "2 versions of the cluster document",
-              "secrets.key on node n1");
+              "secrets.key on node n1",
+              "warning: the backup is not encrypted");
       assertThat(run(node, 1, "backup", backup.toString())).contains("exists");
       assertThat(run(node, 1, "restore", backup.toString())).contains("only a new cluster");
       Files.copy(node.dataDirectory().resolve("secrets.key"), key);
@@ -125,9 +203,9 @@ class BackupTest {
         .isEqualTo("rw-------");
     assertThat(directory).isDirectoryNotContaining("glob:**.partial");
     // The names of these namespaces are in the module of the nodes.
-    assertThat(Files.readString(backup, java.nio.charset.StandardCharsets.ISO_8859_1))
+    assertThat(Files.readString(backup, ISO_8859_1))
         .contains("suppression", "accounts", "dkim-keys")
-        .doesNotContain("secrets-keys", "helo-names");
+        .doesNotContain("secrets-keys", "helo-names", "console-logins");
 
     try (LocalCluster cluster = start()) {
       NodeProcess node = cluster.node("n1");
@@ -135,6 +213,10 @@ class BackupTest {
       useKey(cluster, key);
       assertThat(run(node, 1, "restore", damaged(backup, "damaged").toString()))
           .contains("is damaged");
+      assertThat(run(node, 1, "restore", forged(backup).toString())).contains("not authentic");
+      assertThat(run(node, 1, "restore", "--unverified", "--old-key", forged(backup).toString()))
+          .contains("not authentic");
+      assertThat(run(node, 0, "suppression", "list")).doesNotContain("example.net");
       assertThat(run(node, 0, "restore", backup.toString()))
           .contains(MESSAGES + " messages", "message release --tag restored");
       assertThat(run(node, 0, "config", "history")).contains("version 2 of a backup", "pause");

@@ -14,7 +14,6 @@ import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.shard.Shard;
-import io.mailraft.queue.store.ReadView;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -53,12 +52,6 @@ public final class BackupRestorer {
     this.replicas = replicas;
     this.documents = documents;
     this.entries = entries;
-  }
-
-  /** Returns whether a state has values that are encrypted with the key for secrets. */
-  static boolean hasSecrets(ReadView state) {
-    return SECRETS.stream()
-        .anyMatch(namespace -> !KeyValueTable.list(state, namespace, "", "", 1).isEmpty());
   }
 
   /** Returns the restore of this cluster; empty if it was not restored. */

@@ -25,14 +25,20 @@ import java.util.Set;
  * groups, so that the database can delete the content of delivered mail meanwhile.
  */
 public final class BackupWriter {
-  /** Namespaces of the key-value store that refer to the nodes or logs of this cluster. */
+  /**
+   * Namespaces of the key-value store that refer to the nodes or logs of this cluster, and logins
+   * to the console, which a restore must not make valid again.
+   */
   private static final Set<String> OMITTED =
       Set.of(
           "authority",
           "cluster-document",
+          "console-logins",
+          "console-sessions",
           "helo-names",
           "http",
           "join-tokens",
+          "key-rotation",
           "nodes",
           "queue-orders",
           "quota-events",
@@ -51,12 +57,8 @@ public final class BackupWriter {
 
   /** Receiver of the records. */
   public interface Output {
-    /**
-     * Called first, when the content of the control group is fixed.
-     *
-     * @param hasSecrets whether it includes values that are encrypted with the key for secrets
-     */
-    void begin(boolean hasSecrets) throws IOException, InterruptedException;
+    /** Called first, when the content of the control group is fixed. */
+    void begin() throws IOException, InterruptedException;
 
     /** Called for each record, in the order in which the records must be applied. Can block. */
     void add(Record record) throws IOException, InterruptedException;
@@ -72,7 +74,7 @@ public final class BackupWriter {
   public BackupEnd write(boolean queue, Output output) throws IOException, InterruptedException {
     BackupEnd.Builder end = BackupEnd.newBuilder();
     try (Store.Frozen state = replicas.controlClient().group().freeze()) {
-      output.begin(BackupRestorer.hasSecrets(state));
+      output.begin();
       writeEntries(state, output, end);
       writeSuspendedZones(state, output);
       // Last, because nodes create missing secrets as soon as the document needs them.

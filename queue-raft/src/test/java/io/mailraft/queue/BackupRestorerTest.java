@@ -10,6 +10,7 @@ import io.mailraft.queue.shard.DeliveryCounts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +26,7 @@ final class BackupRestorerTest {
   @Test
   void any_node_of_a_cluster_restores_all_nodes() throws Exception {
     List<BackupRecord> records = new ArrayList<>();
-    List<Boolean> headers = new ArrayList<>();
+    AtomicInteger begun = new AtomicInteger();
     try (QueueCluster lost = new QueueCluster(first, 1, 2).startAll()) {
       for (int i = 0; i < 10; i++) {
         QueueCluster.submit(lost.queue("n1"), QueueCluster.body(i == 0 ? 1_000_000 : 1000), 2);
@@ -37,9 +38,9 @@ final class BackupRestorerTest {
                   true,
                   new BackupWriter.Output() {
                     @Override
-                    public void begin(boolean hasSecrets) {
+                    public void begin() {
                       assertThat(records).isEmpty();
-                      headers.add(hasSecrets);
+                      begun.incrementAndGet();
                     }
 
                     @Override
@@ -48,7 +49,7 @@ final class BackupRestorerTest {
                     }
                   });
       assertThat(end.getMessages()).isEqualTo(10);
-      assertThat(headers).containsExactly(false);
+      assertThat(begun).hasValue(1);
       records.add(BackupRecord.newBuilder().setEnd(end).build());
     }
     try (QueueCluster cluster = new QueueCluster(second, 3, 2).startAll()) {

@@ -25,6 +25,7 @@ import io.mailraft.api.admin.OrderMessageRequest;
 import io.mailraft.api.admin.OrderZoneRequest;
 import io.mailraft.api.admin.QueueOrder;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
+import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
@@ -93,6 +94,7 @@ record AuditedChange(String action, String target, String settings, String reaso
                   order));
       case EndSessionsRequest ended when ended.getAccount().isEmpty() ->
           Optional.of(change(words(call.method()), ended.getAll() ? "all" : "operators", ended));
+      case RotateKeysRequest order -> Optional.of(change(words(call.method()), "cluster", order));
       case AddShardsRequest added ->
           Optional.of(change(words(call.method()), "up to " + added.getShards(), added));
       case SetReplicasRequest set ->

@@ -6,6 +6,7 @@ import static io.mailraft.node.admin.ErrorStatus.respond;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.api.BackupEncoder;
@@ -19,17 +20,23 @@ import io.mailraft.api.admin.RestoreRecordsResponse;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.node.secrets.SealedEntries;
 import io.mailraft.node.secrets.SecretsKey;
 import io.mailraft.queue.BackupWriter;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.store.StoreException;
 import java.io.IOException;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -122,6 +129,8 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
     String id = UUID.randomUUID().toString();
     LOG.info("backup begins id={}", id);
     BackupEncoder encoder = new BackupEncoder();
+    String authenticating = key.fingerprint();
+    Set<String> secretsKeys = new TreeSet<>();
     BackupEnd end =
         queue
             .backup()
@@ -129,22 +138,28 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
                 withQueue,
                 new BackupWriter.Output() {
                   @Override
-                  public void begin(boolean hasSecrets) throws IOException {
+                  public void begin() {
                     encoder.add(
                         BackupRecord.newBuilder()
-                            .setHeader(header(id, withQueue, hasSecrets))
+                            .setHeader(header(id, withQueue, authenticating))
                             .build());
                   }
 
                   @Override
                   public void add(Record record) throws IOException, InterruptedException {
+                    for (EntryChange entry : record.getWriteEntries().getChangesList()) {
+                      SealedEntries.keyOf(entry.getNamespace(), entry.getValue())
+                          .ifPresent(secretsKeys::add);
+                    }
                     encoder.add(BackupRecord.newBuilder().setChange(record).build());
                     if (encoder.size() >= PART_BYTES) {
                       send(encoder, call, ready);
                     }
                   }
                 });
-    encoder.end(end);
+    encoder.end(
+        end.toBuilder().addAllSecretsKeys(secretsKeys).build(),
+        hashed -> ByteString.copyFrom(mac(authenticating, hashed).orElseThrow()));
     send(encoder, call, ready);
     call.onCompleted();
     LOG.info(
@@ -156,23 +171,29 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         end.getDeliveries());
   }
 
-  private BackupHeader header(String id, boolean withQueue, boolean hasSecrets) {
-    BackupHeader.Builder header =
-        BackupHeader.newBuilder()
-            .setId(id)
-            .setCluster(config.cluster().name())
-            .setNode(config.node().id())
-            .setVersion(version)
-            .setLevel(queue.formatLevel())
-            .setCreatedMillis(clock.millis())
-            .setQueue(withQueue)
-            .setShards(queue.members().shards());
-    if (hasSecrets) {
-      header
-          .setSecretsKey(key.fingerprint())
-          .setSecretsKeyFile(key.file().toAbsolutePath().toString());
-    }
-    return header.build();
+  private BackupHeader header(String id, boolean withQueue, String secretsKey) {
+    return BackupHeader.newBuilder()
+        .setId(id)
+        .setCluster(config.cluster().name())
+        .setNode(config.node().id())
+        .setVersion(version)
+        .setLevel(queue.formatLevel())
+        .setCreatedMillis(clock.millis())
+        .setQueue(withQueue)
+        .setShards(queue.members().shards())
+        .setSecretsKey(secretsKey)
+        .setSecretsKeyFile(key.file().toAbsolutePath().toString())
+        .build();
+  }
+
+  /**
+   * Returns the authentication code of a backup; empty if this node lacks the key.
+   *
+   * @param end has the hash of all other records
+   */
+  private Optional<byte[]> mac(String fingerprint, BackupEnd end) {
+    return key.mac(
+        fingerprint, "mailraft backup", end.toBuilder().clearMac().build().toByteArray());
   }
 
   private static void send(
@@ -203,26 +224,60 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
             throw new IllegalArgumentException(
                 "the header is not that of backup " + request.getBackup());
           }
-          String needed = header.getSecretsKey();
-          if (!request.getWithoutSecrets()
-              && !needed.isEmpty()
-              && !needed.equals(key.fingerprint())) {
-            throw error(
-                Status.FAILED_PRECONDITION,
-                ("the secrets and DKIM keys in the backup need the key %s, but this node has the key"
-                        + " %s. Stop the node, replace %s by the file %s of node %s, and start the"
-                        + " node. If this file is lost, restore with --without-secrets")
-                    .formatted(
-                        needed,
-                        key.fingerprint(),
-                        key.file().toAbsolutePath(),
-                        header.getSecretsKeyFile(),
-                        header.getNode()));
-          }
+          checkKeys(request, header, record(request.getEnd()).getEnd());
           queue.restorer().begin(header, request.getWithoutSecrets());
           LOG.info("restore begins backup={}", header.getId());
           return BeginRestoreResponse.getDefaultInstance();
         });
+  }
+
+  /** Checks that a backup is authentic, and that this node can read its secrets. */
+  private void checkKeys(BeginRestoreRequest request, BackupHeader header, BackupEnd end) {
+    Optional<byte[]> mac = mac(header.getSecretsKey(), end);
+    if (mac.isPresent() && !MessageDigest.isEqual(mac.get(), end.getMac().toByteArray())) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          "the backup is not authentic: it was changed after it was written; use another one");
+    }
+    if (mac.isEmpty() && !request.getUnverified()) {
+      throw missingKey(
+          "the check that nobody has changed the backup needs",
+          header.getSecretsKey(),
+          header,
+          "--unverified and --without-secrets");
+    }
+    for (String needed : end.getSecretsKeysList()) {
+      if (!request.getWithoutSecrets() && !key.fingerprints().contains(needed)) {
+        throw missingKey(
+            "the secrets and DKIM keys in the backup need", needed, header, "--without-secrets");
+      }
+    }
+    if (mac.isPresent()
+        && !header.getSecretsKey().equals(key.fingerprint())
+        && !request.getOldKey()) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          ("the backup is authenticated with the key %s, which was replaced since, and whoever has"
+                  + " this key can forge such a file. If the file is from before the rotation and was kept safe,"
+                  + " restore with --old-key")
+              .formatted(header.getSecretsKey()));
+    }
+  }
+
+  private StatusRuntimeException missingKey(
+      String need, String fingerprint, BackupHeader header, String options) {
+    return error(
+        Status.FAILED_PRECONDITION,
+        ("%s the key %s, but this node has the key %s. Stop the node, replace %s by the file %s of node"
+                + " %s, and start the node. If this file is lost, restore with %s")
+            .formatted(
+                need,
+                fingerprint,
+                key.fingerprint(),
+                key.file().toAbsolutePath(),
+                header.getSecretsKeyFile(),
+                header.getNode(),
+                options));
   }
 
   private static BackupRecord record(ByteString bytes) {

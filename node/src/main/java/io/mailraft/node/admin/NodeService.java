@@ -9,6 +9,8 @@ import io.mailraft.api.admin.CreateJoinTokenRequest;
 import io.mailraft.api.admin.CreateJoinTokenResponse;
 import io.mailraft.api.admin.DrainNodeRequest;
 import io.mailraft.api.admin.DrainNodeResponse;
+import io.mailraft.api.admin.GetKeyRotationRequest;
+import io.mailraft.api.admin.KeyRotation;
 import io.mailraft.api.admin.ListMembersRequest;
 import io.mailraft.api.admin.ListMembersResponse;
 import io.mailraft.api.admin.Member;
@@ -16,6 +18,7 @@ import io.mailraft.api.admin.MemberState;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.RemoveMemberRequest;
 import io.mailraft.api.admin.RemoveMemberResponse;
+import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
 import io.mailraft.api.admin.SetReplicasResponse;
 import io.mailraft.api.admin.UndrainNodeRequest;
@@ -23,9 +26,11 @@ import io.mailraft.api.admin.UndrainNodeResponse;
 import io.mailraft.config.Durations;
 import io.mailraft.config.HostPort;
 import io.mailraft.node.join.JoinTokenIssuer;
+import io.mailraft.node.join.RotationOrders;
 import io.mailraft.queue.ClusterMembers;
 import io.mailraft.queue.DrainOrders;
 import io.mailraft.queue.QueueException;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,11 +42,17 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   private final DrainOrders drains;
   private final ClusterMembers members;
   private final JoinTokenIssuer joinTokens;
+  private final RotationOrders rotations;
 
-  public NodeService(DrainOrders drains, ClusterMembers members, JoinTokenIssuer joinTokens) {
+  public NodeService(
+      DrainOrders drains,
+      ClusterMembers members,
+      JoinTokenIssuer joinTokens,
+      RotationOrders rotations) {
     this.drains = drains;
     this.members = members;
     this.joinTokens = joinTokens;
+    this.rotations = rotations;
   }
 
   @Override
@@ -170,5 +181,31 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
                 Optional.of(request.getAddress())
                     .filter(address -> !address.isEmpty())
                     .map(HostPort::parse)));
+  }
+
+  @Override
+  public void rotateKeys(RotateKeysRequest request, StreamObserver<KeyRotation> observer) {
+    respond(
+        observer,
+        () -> {
+          OrderRpcs.checkAuthor(request.getAuthor());
+          KeyRotation rotation = rotations.begin();
+          LOG.info(
+              "keys are replaced rotation={} author=\"{}\"", rotation.getId(), request.getAuthor());
+          return rotation;
+        });
+  }
+
+  @Override
+  public void getKeyRotation(GetKeyRotationRequest request, StreamObserver<KeyRotation> observer) {
+    respond(
+        observer,
+        () ->
+            rotations
+                .progress()
+                .orElseThrow(
+                    () ->
+                        new NoSuchElementException(
+                            "the keys of this cluster were never replaced")));
   }
 }

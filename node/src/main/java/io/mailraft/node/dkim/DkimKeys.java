@@ -6,6 +6,7 @@ import io.mailraft.api.secrets.DkimKeyState;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.node.secrets.SealedEntries;
 import io.mailraft.node.secrets.SecretsKey;
 import io.mailraft.node.secrets.SecretsKeyAgreement;
 import io.mailraft.node.secrets.SecretsUnavailableException;
@@ -32,7 +33,7 @@ import java.util.function.Supplier;
  * their own, so that nobody has to search a million keys for them. Thread-safe.
  */
 public final class DkimKeys {
-  static final String NAMESPACE = "dkim-keys";
+  static final String NAMESPACE = SealedEntries.DKIM_KEY.namespace();
   private static final String UNCHECKED = "dkim-unchecked";
 
   /** Maximum number of keys of one domain. Each signing key adds a field to each message. */
@@ -381,6 +382,6 @@ public final class DkimKeys {
   }
 
   private static String bound(String domain, String selector) {
-    return "DKIM key " + name(domain, selector);
+    return SealedEntries.DKIM_KEY.bound(name(domain, selector));
   }
 }

@@ -10,6 +10,7 @@ import io.mailraft.api.log.DkimOrder;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.config.DomainName;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.node.secrets.SealedEntries;
 import io.mailraft.node.secrets.SecretsKey;
 import io.mailraft.node.secrets.SecretsKeyAgreement;
 import io.mailraft.queue.KeyValueStore;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ProvidedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(ProvidedKeys.class);
-  private static final String NAMESPACE = "dkim-provided";
+  private static final String NAMESPACE = SealedEntries.PROVIDED_DKIM_KEY.namespace();
   private static final int IDS_MAX = 100_000;
   private static final int ID_BYTES = 16;
 
@@ -142,7 +143,7 @@ public final class ProvidedKeys {
   }
 
   private static String bound(String id) {
-    return "provided DKIM key " + id;
+    return SealedEntries.PROVIDED_DKIM_KEY.bound(id);
   }
 
   /**

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renewal of this node's certificate, if the cluster issues it. A certificate is replaced after a
- * third of its validity, or if the host of the node has changed. Its key stays the same, because
- * the other nodes compare it. New connections use it within a second ({@link PeerCertificates}).
+ * third of its validity, or if the host of the node has changed. Only a rotation changes its key,
+ * because the other nodes compare it. New connections use it within a second ({@link
+ * PeerCertificates}).
  */
 public final class CertificateRenewal implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);
@@ -112,6 +113,11 @@ public final class CertificateRenewal implements AutoCloseable {
     } else if (!names.stream().allMatch(name -> PeerCertificates.isFor(current, name))) {
       renew(names, "new address");
     }
+  }
+
+  /** Replaces the certificate by one for another key, from the current authority. */
+  synchronized void replaceKey(KeyPair pair) throws IOException {
+    replace(pair, new LinkedHashSet<>(List.of(inForce.host(), address.get().host())), "rotation");
   }
 
   /** Returns the fingerprint of the key of this node. */

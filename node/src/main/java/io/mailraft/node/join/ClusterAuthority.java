@@ -82,31 +82,40 @@ public final class ClusterAuthority {
     if (problem.isPresent()) {
       throw new SecretsUnavailableException(problem.get());
     }
+    try {
+      // Not written if another node has created the authority at the same time.
+      var _ = entries.get().write(List.of(replacement(create(cluster, secretsKey), 0)));
+    } catch (QueueException e) {
+      throw new SecretsUnavailableException(
+          "the authority of the cluster could not be stored: " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns a new authority, whose private key is encrypted with a key for secrets. */
+  StoredAuthority create(String cluster, SecretsKey key) {
     KeyPair pair = newKeyPair();
     Instant now = clock.instant();
     X509Certificate certificate =
         CertificateSigner.authority(
             cluster, pair, now.minus(CLOCK_DIFFERENCE_MAX), now.plus(AUTHORITY_VALIDITY));
     try {
-      StoredAuthority created =
-          StoredAuthority.newBuilder()
-              .setCertificate(ByteString.copyFrom(certificate.getEncoded()))
-              .setPrivateKey(secretsKey.seal(BOUND_TO, pair.getPrivate().getEncoded()))
-              .build();
-      // Not written if another node has created the authority at the same time.
-      var _ =
-          entries
-              .get()
-              .write(
-                  List.of(
-                      new KeyValueStore.Change(
-                          NAMESPACE, ENTRY, Optional.of(created.toByteString()), 0)));
+      return StoredAuthority.newBuilder()
+          .setCertificate(ByteString.copyFrom(certificate.getEncoded()))
+          .setPrivateKey(key.seal(BOUND_TO, pair.getPrivate().getEncoded()))
+          .build();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("a new certificate cannot be encoded", e);
-    } catch (QueueException e) {
-      throw new SecretsUnavailableException(
-          "the authority of the cluster could not be stored: " + e.getMessage(), e);
     }
+  }
+
+  /** Returns the change after which another authority issues all certificates. */
+  KeyValueStore.Change replacement(StoredAuthority next) {
+    return replacement(
+        next, entries.get().get(NAMESPACE, ENTRY).map(KeyValueTable.Row::revision).orElse(0L));
+  }
+
+  private static KeyValueStore.Change replacement(StoredAuthority next, long revision) {
+    return new KeyValueStore.Change(NAMESPACE, ENTRY, Optional.of(next.toByteString()), revision);
   }
 
   /** Creates a key pair for a node. */

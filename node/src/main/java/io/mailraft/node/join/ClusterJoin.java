@@ -200,11 +200,15 @@ public final class ClusterJoin {
     throw new IOException("no member of the cluster can be used: " + String.join("; ", failures));
   }
 
+  private static Optional<String> firstKey(String file) {
+    return file.strip().lines().findFirst().map(String::strip);
+  }
+
   private MembershipFile write(JoinResponse response) throws IOException {
     PreviousData previous = new PreviousData(dataDirectory);
     if (!previous.contains(secretsKeyFile)
         && Files.exists(secretsKeyFile)
-        && !Files.readString(secretsKeyFile).strip().equals(response.getSecretsKey().strip())) {
+        && !firstKey(Files.readString(secretsKeyFile)).equals(firstKey(response.getSecretsKey()))) {
       throw new IOException(
           secretsKeyFile
               + " has another key than the cluster; delete it, or copy the file of a member, and"

@@ -77,6 +77,9 @@ public final class JoinTokenIssuer {
     if (!validity.isPositive() || validity.compareTo(VALIDITY_MAX) > 0) {
       throw new IllegalArgumentException("validity: expected more than 0s and at most 7d");
     }
+    if (new RotationStore(queue::entries).isRunning()) {
+      throw new QueueException(Reason.INVALID, RotationStore.NO_JOINS);
+    }
     Optional<PeerCertificates> used = queue.peerCertificates();
     List<Member> members = activeMembers();
     if (used.isEmpty() && members.size() > 1) {
@@ -114,7 +117,10 @@ public final class JoinTokenIssuer {
       authority.createIfMissing(cluster);
       // Before the address changes: a node without a certificate cannot start with such an address.
       certificate.renewIfNeeded(next.host());
-      queue.members().setKeys(node, Set.of(certificate.key()));
+      String key = certificate.key();
+      if (queue.members().member(node).filter(member -> member.keys().contains(key)).isEmpty()) {
+        queue.members().setKeys(node, Set.of(key));
+      }
     }
     if (!next.equals(current)) {
       queue.members().changeAddress(node, next);

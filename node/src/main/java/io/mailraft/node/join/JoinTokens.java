@@ -215,6 +215,9 @@ public final class JoinTokens {
                     new RefusedException(
                         "the join token is unknown, was used, or has expired; create another one with"
                             + " \"mailraft node token\""));
+    if (new RotationStore(entries).isRunning()) {
+      throw new RefusedException(RotationStore.NO_JOINS);
+    }
     if (!found.until().isAfter(clock.instant())) {
       throw new RefusedException(
           "the join token expired at "

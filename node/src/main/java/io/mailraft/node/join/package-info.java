@@ -1,5 +1,6 @@
 /**
- * Admission of new nodes: join tokens, and the authority that issues the certificates of the nodes.
+ * Admission of new nodes: join tokens, the authority that issues the certificates of the nodes, and
+ * the rotation of all keys ({@link io.mailraft.node.join.RotationLeader}).
  *
  * <p>An operator creates a {@link io.mailraft.node.join.JoinToken} on a member. {@link
  * io.mailraft.node.join.JoinCommand} sends it from the new machine to the Raft port of a member,

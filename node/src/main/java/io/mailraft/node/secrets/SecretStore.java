@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * Secrets of the cluster by name, such as passwords for relay hosts. They are replicated in
@@ -24,8 +23,8 @@ public final class SecretStore implements SecretReader {
   /** Maximum size of a secret, in bytes. */
   public static final int BYTES_MAX = 64 << 10;
 
-  private static final String NAMESPACE = "secrets";
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,100}");
+  private static final String NAMESPACE = SealedEntries.SECRET.namespace();
+  private static final int NAME_CHARS_MAX = 100;
 
   private final SecretsKey key;
   private final SecretsKeyAgreement agreement;
@@ -40,7 +39,10 @@ public final class SecretStore implements SecretReader {
 
   /** Returns whether a text can be the name of a secret. */
   public static boolean isName(String name) {
-    return NAME.matcher(name).matches();
+    return !name.isEmpty()
+        && name.length() <= NAME_CHARS_MAX
+        && name.chars()
+            .allMatch(c -> c < 0x80 && (Character.isLetterOrDigit(c) || "._-".indexOf(c) >= 0));
   }
 
   /** Returns whether there is a secret with this name. */
@@ -55,7 +57,9 @@ public final class SecretStore implements SecretReader {
       throw new SecretsUnavailableException(problem.get());
     }
     try {
-      entries.get().put(NAMESPACE, name, key.seal(bound(name), secret).toByteString());
+      entries
+          .get()
+          .put(NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret).toByteString());
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }
@@ -68,7 +72,7 @@ public final class SecretStore implements SecretReader {
       throw new SecretsUnavailableException(problem.get());
     }
     try {
-      ByteString sealed = key.seal(bound(name), secret).toByteString();
+      ByteString sealed = key.seal(SealedEntries.SECRET.bound(name), secret).toByteString();
       // Not written if another node has created the secret at the same time.
       var _ =
           entries
@@ -103,7 +107,8 @@ public final class SecretStore implements SecretReader {
       return Optional.empty();
     }
     try {
-      return Optional.of(key.open(bound(name), SealedSecret.parseFrom(row.get().value())));
+      return Optional.of(
+          key.open(SealedEntries.SECRET.bound(name), SealedSecret.parseFrom(row.get().value())));
     } catch (InvalidProtocolBufferException e) {
       throw new IOException("secret " + name + " is damaged", e);
     }
@@ -132,9 +137,5 @@ public final class SecretStore implements SecretReader {
    */
   public List<KeyValueTable.Row> list(String after, int limit) {
     return entries.get().list(NAMESPACE, "", after, limit);
-  }
-
-  private static String bound(String name) {
-    return "secret " + name;
   }
 }

@@ -5,14 +5,16 @@ import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.control.KeyValueTable;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Comparison of the secrets keys of all nodes. Each node stores the fingerprint of its key. Secrets
- * are written only while all live nodes have the same one, because the others could not read them.
+ * Comparison of the secrets keys of all nodes. Each node stores the fingerprints of its keys. A
+ * node writes secrets only while all live nodes have the key that it encrypts with, because the
+ * others could not read them.
  */
 public final class SecretsKeyAgreement {
   private static final Logger LOG = LoggerFactory.getLogger(SecretsKeyAgreement.class);
@@ -20,6 +22,7 @@ public final class SecretsKeyAgreement {
 
   private final String node;
   private final SecretsKey key;
+  private final boolean isOperatorFile;
   private final Supplier<KeyValueStore> entries;
   private final Supplier<Collection<String>> liveNodes;
 
@@ -27,54 +30,83 @@ public final class SecretsKeyAgreement {
    * Creates the comparison.
    *
    * @param node name of this node
+   * @param isOperatorFile whether {@code node.secretsKeyFile} names the file of the key
    * @param liveNodes returns the names of all nodes with a valid lease
    */
   public SecretsKeyAgreement(
       String node,
       SecretsKey key,
+      boolean isOperatorFile,
       Supplier<KeyValueStore> entries,
       Supplier<Collection<String>> liveNodes) {
     this.node = node;
     this.key = key;
+    this.isOperatorFile = isOperatorFile;
     this.entries = entries;
     this.liveNodes = liveNodes;
   }
 
-  /** Stores the fingerprint of this node, if it differs from the stored one. */
-  public void announce() {
-    if (announced(node).filter(key.fingerprint()::equals).isPresent()) {
-      return;
+  /**
+   * Keys of a node. The stored form has a line for each fingerprint, then one with the file.
+   *
+   * @param fingerprints that of the key that encrypts, then the others
+   * @param operatorFile absolute path of {@code node.secretsKeyFile}; empty if it is not set
+   */
+  public record NodeKeys(List<String> fingerprints, Optional<String> operatorFile) {
+    private static NodeKeys parse(String text) {
+      return new NodeKeys(
+          text.lines().takeWhile(line -> !line.startsWith("/")).toList(),
+          text.lines().filter(line -> line.startsWith("/")).findFirst());
     }
+
+    private String text() {
+      return String.join("\n", fingerprints) + operatorFile.map(file -> "\n" + file).orElse("");
+    }
+  }
+
+  /** Stores the fingerprints of this node, if they differ from the stored ones. */
+  public void announce() {
+    NodeKeys own =
+        new NodeKeys(
+            key.fingerprints(),
+            Optional.of(key.file().toAbsolutePath().toString()).filter(_ -> isOperatorFile));
     try {
-      entries.get().put(NAMESPACE, node, ByteString.copyFromUtf8(key.fingerprint()));
+      entries.get().put(NAMESPACE, node, ByteString.copyFromUtf8(own.text()));
     } catch (QueueException e) {
       // During an upgrade or an election. The caller repeats this.
       LOG.debug("fingerprint of the secrets key not stored", e);
     }
   }
 
-  private Optional<String> announced(String name) {
+  /** Returns the keys of a node; empty if it has not reported them. */
+  public Optional<NodeKeys> announced(String name) {
     return entries
         .get()
         .get(NAMESPACE, name)
         .map(KeyValueTable.Row::value)
-        .map(ByteString::toStringUtf8);
+        .map(ByteString::toStringUtf8)
+        .map(NodeKeys::parse);
   }
 
   /** Returns why secrets cannot be stored now, and what to do; empty if they can. */
   public Optional<String> problem() {
     announce();
     for (String other : liveNodes.get()) {
-      Optional<String> fingerprint = announced(other);
-      if (fingerprint.isEmpty()) {
+      Optional<NodeKeys> keys = announced(other);
+      if (keys.isEmpty()) {
         return Optional.of(
             "node " + other + " has not reported its secrets key yet; upgrade it, or try again");
       }
-      if (!fingerprint.get().equals(key.fingerprint())) {
+      if (!keys.get().fingerprints().contains(key.fingerprint())) {
         return Optional.of(
             ("node %s has the secrets key %s, and %s has %s in %s; copy the file from the node with which"
                     + " the first secret was stored to all others, and restart those")
-                .formatted(other, fingerprint.get(), node, key.fingerprint(), key.file()));
+                .formatted(
+                    other,
+                    keys.get().fingerprints().getFirst(),
+                    node,
+                    key.fingerprint(),
+                    key.file()));
       }
     }
     return Optional.empty();

@@ -81,7 +81,7 @@ class DkimKeysTest {
     opened.push(dns);
     InstantSource clock = InstantSource.system();
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
-    agreement = new SecretsKeyAgreement("n1", key, queue::entries, () -> liveNodes);
+    agreement = new SecretsKeyAgreement("n1", key, false, queue::entries, () -> liveNodes);
     secrets = new SecretStore(key, agreement, queue::entries);
     keys = new DkimKeys(key, agreement, queue::entries, clock);
     provided = new ProvidedKeys(key, agreement, queue::entries, clock);

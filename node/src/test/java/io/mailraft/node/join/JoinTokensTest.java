@@ -66,7 +66,7 @@ class JoinTokensTest {
     queue = LoneQueue.start(Files.createDirectory(directory.resolve("data")));
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     SecretsKeyAgreement agreement =
-        new SecretsKeyAgreement("n1", key, queue::entries, () -> List.of("n1"));
+        new SecretsKeyAgreement("n1", key, false, queue::entries, () -> List.of("n1"));
     tokens = new JoinTokens(queue::entries, queue.members()::member, () -> now);
     authority = new ClusterAuthority(key, agreement, queue::entries, () -> now);
     // The key-value store needs the format level of this version.

@@ -60,7 +60,7 @@ final class SignedReturnPathsTest {
     Queue queue = LoneQueue.start(Files.createDirectory(directory.resolve("data")));
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     SecretsKeyAgreement agreement =
-        new SecretsKeyAgreement("n1", key, queue::entries, () -> List.of("n1"));
+        new SecretsKeyAgreement("n1", key, false, queue::entries, () -> List.of("n1"));
     try (SignedReturnPaths paths =
         new SignedReturnPaths(
             () -> Optional.of(document), new SecretStore(key, agreement, queue::entries), clock)) {
