@@ -3,6 +3,7 @@ package io.mailraft.node.join;
 import com.google.protobuf.ByteString;
 import io.mailraft.config.HostPort;
 import java.util.List;
+import java.util.Set;
 
 /** Calls the parsers of this package for the list in {@code ForeignParsers}. */
 public final class JoinParsers {
@@ -14,6 +15,7 @@ public final class JoinParsers {
 
   public static String newToken() {
     ByteString bytes = ByteString.copyFrom(new byte[32]);
-    return new JoinToken(bytes, bytes, List.of(new HostPort("192.0.2.1", 7100)), false).text();
+    return new JoinToken(bytes, bytes, List.of(new HostPort("192.0.2.1", 7100)), Set.of(), false)
+        .text();
   }
 }
