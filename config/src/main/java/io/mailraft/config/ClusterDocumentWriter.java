@@ -143,6 +143,12 @@ final class ClusterDocumentWriter {
           .unknownRecipients()
           .ifPresent(time -> line("  ", "unknownRecipients", Durations.format(time)));
       settings.complaints().ifPresent(time -> line("  ", "complaints", Durations.format(time)));
+      if (settings.maxEntriesPerAccount() != SuppressionSettings.NONE.maxEntriesPerAccount()) {
+        line("  ", "maxEntriesPerAccount", settings.maxEntriesPerAccount());
+      }
+      if (settings.maxEntriesForAllMail() != SuppressionSettings.NONE.maxEntriesForAllMail()) {
+        line("  ", "maxEntriesForAllMail", settings.maxEntriesForAllMail());
+      }
     }
   }
 

@@ -80,7 +80,8 @@ final class RandomSettings {
         notifications(random),
         random.nextBoolean()
             ? SuppressionSettings.NONE
-            : new SuppressionSettings(Optional.of(Duration.ofDays(90)), Optional.empty()),
+            : new SuppressionSettings(
+                Optional.of(Duration.ofDays(90)), Optional.empty(), 5_000, 50_000),
         random.nextBoolean()
             ? Optional.empty()
             : Optional.of(

@@ -271,7 +271,7 @@ final class Node implements AutoCloseable {
             config.node().id());
     queue.entries().onChange(signingKeys);
     QueueDeliveryAdapter adapter = new QueueDeliveryAdapter(queue, replies);
-    this.suppressionList = new SuppressionList(queue::entries, clock);
+    this.suppressionList = new SuppressionList(queue::entries, this::suppressionSettings, clock);
     queue.entries().onChange(suppressionList);
     this.work =
         new DeliveryWork(

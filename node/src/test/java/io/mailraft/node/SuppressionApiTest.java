@@ -130,4 +130,16 @@ class SuppressionApiTest extends SendApiCase {
     assertThat(json("DELETE", ZONE_MTA + "?id=z@mta.example", "")).contains("NotFound");
     assertThat(json("POST", ZONE_MTA, "{}")).contains("No address or domain defined");
   }
+
+  @Test
+  void an_export_has_no_formulas_and_is_imported_unchanged() throws Exception {
+    String entry = "{\"address\":\"=1+1@cell.example\",\"reason\":\"@a;-b\",\"source\":\"'+c\"}";
+    String stored = json("POST", LIST, entry);
+    String exported = call("GET", CSV, "", "").body();
+    assertThat(exported).contains("\n'=1+1@cell.example,*,'@a;'-b,''+c,");
+    assertThat(call("POST", REMOVE, "text/plain", "'=1+1@cell.example\n").body())
+        .contains("\"removed\":1");
+    assertThat(call("POST", CSV, "text/csv", exported).body()).contains("\"skipped\":0");
+    assertThat(json("GET", LIST + "?address=%3D1%2B1@cell.example", "")).contains(stored.strip());
+  }
 }

@@ -143,7 +143,7 @@ public final class SuppressionCsvReader implements AutoCloseable {
               : "";
       if (!value.isEmpty()) {
         try {
-          set(entry, column.getKey(), value);
+          set(entry, column.getKey(), FormulaEscapes.remove(value));
         } catch (DateTimeException e) {
           problem = "'" + value + "' is no time such as 2026-01-31T12:00:00Z";
         }

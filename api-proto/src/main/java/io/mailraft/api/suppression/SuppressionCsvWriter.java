@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.time.Instant;
+import java.util.Arrays;
 
 /** Writer of suppression entries as CSV that {@link SuppressionCsvReader} reads. */
 public final class SuppressionCsvWriter {
@@ -34,7 +35,7 @@ public final class SuppressionCsvWriter {
 
   private void write(String... fields) throws IOException {
     try {
-      csv.writeRecord(fields);
+      csv.writeRecord(Arrays.stream(fields).map(FormulaEscapes::add).toList());
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }

@@ -12,7 +12,9 @@ import io.mailraft.queue.QueueException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -163,8 +165,15 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
                         .filter(present -> !present.hasEnded(now))
                         .isEmpty())
             .toList();
-    if (!missing.isEmpty()) {
-      var _ = list.add(missing);
+    Map<Integer, String> problems = list.add(missing).problems();
+    if (!problems.isEmpty()) {
+      int first = Collections.min(problems.keySet());
+      LOG.warn(
+          "recipients not added to the suppression list count={} first={} account={} problem=\"{}\"",
+          problems.size(),
+          missing.get(first).getAddress(),
+          missing.get(first).getAccount(),
+          problems.get(first));
     }
   }
 

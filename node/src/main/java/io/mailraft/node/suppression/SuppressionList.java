@@ -4,19 +4,26 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.SuppressionSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.control.KeyValueTable;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -41,6 +48,9 @@ public final class SuppressionList implements KeyValueTable.Listener {
 
   static final String NAMESPACE = "suppression";
 
+  /** Number of entries of each account. It changes in one write with the entries. */
+  private static final String COUNTS = "suppression-count";
+
   /** Maximum length of reason and source, in characters. */
   public static final int TEXT_CHARS_MAX = 200;
 
@@ -58,7 +68,14 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Attempts while other writers change the same entries. */
   private static final int ATTEMPTS = 20;
 
+  /** Longest wait for other writes of this node. */
+  private static final Duration WRITER_WAIT = Duration.ofSeconds(8);
+
+  /** Lets this node write one batch at a time, because batches of an account share its count. */
+  private final Lock writer = new ReentrantLock(true);
+
   private final Supplier<KeyValueStore> entries;
+  private final Supplier<SuppressionSettings> settings;
   private final InstantSource clock;
   private final KeyFilter filter;
 
@@ -73,12 +90,24 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * Result of a request.
    *
    * @param count number of entries that were added or removed
-   * @param problems why entries are invalid, by their position in the request
+   * @param problems why entries are invalid or exceed the limit, by their position in the request
    */
   public record Changed(int count, Map<Integer, String> problems) {}
 
+  /**
+   * Change of one entry.
+   *
+   * @param position position in the request
+   * @param value empty to remove the entry
+   */
+  private record Edit(int position, String account, Optional<ByteString> value) {}
+
   /** Creates the list. It must be registered as listener of the store. */
-  public SuppressionList(Supplier<KeyValueStore> entries, InstantSource clock) {
+  public SuppressionList(
+      Supplier<KeyValueStore> entries,
+      Supplier<SuppressionSettings> settings,
+      InstantSource clock) {
+    this.settings = settings;
     this.entries = entries;
     this.clock = clock;
     this.filter = new KeyFilter(this::keys);
@@ -202,8 +231,8 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   /**
-   * Adds entries, and replaces those with the same address and account. Invalid entries are
-   * reported and do not affect the others.
+   * Adds entries, and replaces those with the same address and account. Invalid entries, and those
+   * beyond the limit of their account, are reported and do not affect the others.
    *
    * @throws QueueException if the result is unknown after a timeout; some entries may be stored
    */
@@ -236,8 +265,8 @@ public final class SuppressionList implements KeyValueTable.Listener {
   private Changed change(
       String verb, List<Suppression> requested, Function<Suppression, Optional<ByteString>> value)
       throws QueueException {
-    Map<Integer, String> problems = new LinkedHashMap<>();
-    Map<String, Optional<ByteString>> batch = new LinkedHashMap<>();
+    Map<Integer, String> problems = new TreeMap<>();
+    Map<String, Edit> batch = new LinkedHashMap<>();
     int changed = 0;
     int bytes = 0;
     for (int i = 0; i < requested.size(); i++) {
@@ -252,15 +281,16 @@ public final class SuppressionList implements KeyValueTable.Listener {
         continue;
       }
       Optional<ByteString> next = value.apply(entry);
-      batch.put(key(entry.getAccount(), address.orElseThrow()), next);
+      batch.put(
+          key(entry.getAccount(), address.orElseThrow()), new Edit(i, entry.getAccount(), next));
       bytes += next.map(ByteString::size).orElse(0);
       if (batch.size() == WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
-        changed += write(batch);
+        changed += write(batch, problems);
         batch.clear();
         bytes = 0;
       }
     }
-    changed += write(batch);
+    changed += write(batch, problems);
     if (changed > 0) {
       Suppression first = requested.getFirst();
       LOG.info(
@@ -293,7 +323,14 @@ public final class SuppressionList implements KeyValueTable.Listener {
             .toList();
     if (!removals.isEmpty()) {
       // If one of them was changed meanwhile, the next round removes the others.
-      var _ = entries.get().write(removals);
+      lockWriter();
+      try {
+        Counts counts = new Counts();
+        removals.forEach(removal -> counts.add(accountOf(removal.key()), -1));
+        var _ = entries.get().write(counts.with(removals));
+      } finally {
+        writer.unlock();
+      }
     }
     return page.size() < limit ? "" : page.getLast().key();
   }
@@ -314,24 +351,113 @@ public final class SuppressionList implements KeyValueTable.Listener {
         : Optional.empty();
   }
 
-  /** Writes or deletes entries, and returns how many there were to write or delete. */
-  private int write(Map<String, Optional<ByteString>> batch) throws QueueException {
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      List<KeyValueStore.Change> writes = new ArrayList<>(batch.size());
-      batch.forEach(
-          (key, value) -> {
-            long revision =
-                entries.get().get(NAMESPACE, key).map(KeyValueTable.Row::revision).orElse(0L);
-            if (revision != 0 || value.isPresent()) {
-              writes.add(new KeyValueStore.Change(NAMESPACE, key, value, revision));
-            }
-          });
-      if (writes.isEmpty() || entries.get().write(writes)) {
-        return writes.size();
-      }
+  /**
+   * Writes or deletes entries, and returns how many there were to write or delete.
+   *
+   * @param problems receives the entries that exceed the limit of their account
+   */
+  private int write(Map<String, Edit> batch, Map<Integer, String> problems) throws QueueException {
+    if (batch.isEmpty()) {
+      return 0;
     }
-    throw new QueueException(
+    lockWriter();
+    try {
+      for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        Counts counts = new Counts();
+        Map<Integer, String> beyondLimit = new HashMap<>();
+        List<KeyValueStore.Change> writes = changes(batch, counts, beyondLimit);
+        if (writes.isEmpty() || entries.get().write(counts.with(writes))) {
+          problems.putAll(beyondLimit);
+          return writes.size();
+        }
+      }
+    } finally {
+      writer.unlock();
+    }
+    throw tooManyWriters();
+  }
+
+  private List<KeyValueStore.Change> changes(
+      Map<String, Edit> batch, Counts counts, Map<Integer, String> beyondLimit) {
+    SuppressionSettings limits = settings.get();
+    List<KeyValueStore.Change> writes = new ArrayList<>(batch.size());
+    batch.forEach(
+        (key, edit) -> {
+          long revision =
+              entries.get().get(NAMESPACE, key).map(KeyValueTable.Row::revision).orElse(0L);
+          int added = (edit.value().isPresent() ? 1 : 0) - (revision == 0 ? 0 : 1);
+          boolean forAll = edit.account().equals(ALL_ACCOUNTS);
+          int limit = forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount();
+          if (added > 0 && counts.of(edit.account()) >= limit) {
+            beyondLimit.put(
+                edit.position(),
+                "exceeds the limit of %d entries %s; remove entries, or raise suppression.%s"
+                    .formatted(
+                        limit,
+                        forAll ? "for all mail" : "of the account",
+                        forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
+          } else if (revision != 0 || edit.value().isPresent()) {
+            counts.add(edit.account(), added);
+            writes.add(new KeyValueStore.Change(NAMESPACE, key, edit.value(), revision));
+          }
+        });
+    return writes;
+  }
+
+  private void lockWriter() throws QueueException {
+    try {
+      if (!writer.tryLock(WRITER_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw tooManyWriters();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new QueueException(
+          Reason.BUSY, "interrupted before the suppression list was changed; try again", e);
+    }
+  }
+
+  private static QueueException tooManyWriters() {
+    return new QueueException(
         Reason.BUSY, "entries of the suppression list change too often; try again");
+  }
+
+  /** Numbers of entries by account, as one write reads and changes them. */
+  private final class Counts {
+    private final Map<String, Long> numbers = new HashMap<>();
+    private final Map<String, Long> revisions = new HashMap<>();
+
+    long of(String account) {
+      return numbers.computeIfAbsent(account, this::read);
+    }
+
+    private long read(String account) {
+      Optional<KeyValueTable.Row> row = entries.get().get(COUNTS, key(account, ""));
+      revisions.put(account, row.map(KeyValueTable.Row::revision).orElse(0L));
+      return row.map(found -> Long.parseLong(found.value().toStringUtf8())).orElse(0L);
+    }
+
+    void add(String account, int added) {
+      numbers.put(account, of(account) + added);
+    }
+
+    /** Returns changes of entries together with the new numbers. */
+    List<KeyValueStore.Change> with(List<KeyValueStore.Change> changes) {
+      List<KeyValueStore.Change> all = new ArrayList<>(changes);
+      // Also a 0 is written: a write of deletions only would not fail if its entries are gone.
+      numbers.forEach(
+          (account, number) ->
+              all.add(
+                  new KeyValueStore.Change(
+                      COUNTS,
+                      key(account, ""),
+                      Optional.of(ByteString.copyFromUtf8(Long.toString(Math.max(0, number)))),
+                      revisions.getOrDefault(account, 0L))));
+      return all;
+    }
+  }
+
+  private static String accountOf(String key) {
+    return key.substring(0, key.indexOf(SEPARATOR));
   }
 
   private static String key(String account, String address) {
@@ -343,7 +469,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
     try {
       return new SuppressionEntry(
           row.key().substring(separator + 1),
-          row.key().substring(0, separator),
+          accountOf(row.key()),
           StoredSuppression.parseFrom(row.value()));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("cannot parse an entry of the suppression list", e);

@@ -21,6 +21,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -48,7 +52,8 @@ class SuppressionListTest {
 
   private void open() throws Exception {
     queue = LoneQueue.start(directory);
-    list = new SuppressionList(queue::entries, InstantSource.system());
+    list =
+        new SuppressionList(queue::entries, () -> SuppressionSettings.NONE, InstantSource.system());
     queue.entries().onChange(list);
   }
 
@@ -210,7 +215,8 @@ class SuppressionListTest {
             list, outcomes::add, settings::get, queue::entries, InstantSource.system())) {
       automatic.start();
       automatic.report(bounce("off@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
-      settings.set(new SuppressionSettings(Optional.of(Duration.ofDays(90)), Optional.empty()));
+      settings.set(
+          new SuppressionSettings(Optional.of(Duration.ofDays(90)), Optional.empty(), 100, 100));
       automatic.report(bounce("full@auto.example", ReplyCategory.MAILBOX_FULL, "mx"));
       automatic.report(bounce("local@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, ""));
       automatic.report(bounce("gone@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
@@ -232,5 +238,59 @@ class SuppressionListTest {
       next = list.removeEnded(next, 3);
     }
     assertThat(list.find("", "past@removed.example")).isEmpty();
+  }
+
+  /** Returns the list as another node with a limit of three entries for each account has it. */
+  private SuppressionList limited() {
+    SuppressionSettings limits =
+        new SuppressionSettings(Optional.of(Duration.ofDays(1)), Optional.empty(), 3, 1_000);
+    return new SuppressionList(queue::entries, () -> limits, InstantSource.system());
+  }
+
+  private static List<Suppression> of(String account, String... names) {
+    return Arrays.stream(names)
+        .map(name -> entry(name + "@limit.example").toBuilder().setAccount(account).build())
+        .toList();
+  }
+
+  @Test
+  void i13_an_account_has_a_limit_of_entries_that_does_not_affect_others() throws Exception {
+    SuppressionList limited = limited();
+    SuppressionList.Changed changed = limited.add(of("full", "a", "b", "c", "d"));
+    assertThat(changed.count()).isEqualTo(3);
+    assertThat(changed.problems()).containsOnlyKeys(3);
+    assertThat(changed.problems().get(3)).contains("limit of 3", "maxEntriesPerAccount");
+    assertThat(limited.add(of("empty", "d")).count()).isOne();
+    try (AutomaticSuppression automatic =
+        new AutomaticSuppression(
+            limited,
+            _ -> {},
+            () -> SuppressionSettings.NONE,
+            queue::entries,
+            InstantSource.system())) {
+      automatic.add(of("full", "d"));
+    }
+    assertThat(list.find("full", "d@limit.example")).isEmpty();
+
+    Suppression ended = of("full", "a").getFirst().toBuilder().setUntilMillis(1).build();
+    assertThat(limited.add(List.of(ended)).count()).as("replaced").isOne();
+    assertThat(limited.removeEnded("", SuppressionList.PAGE_MAX)).isEmpty();
+    assertThat(limited.remove(of("full", "b", "missing")).count()).isOne();
+    assertThat(limited.add(of("full", "d", "e", "f")).problems()).containsOnlyKeys(2);
+  }
+
+  @Test
+  void i13_the_limit_holds_if_several_nodes_add_at_once() throws Exception {
+    List<Callable<SuppressionList.Changed>> writers = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      List<Suppression> one = of("racing", "n" + i);
+      writers.add(() -> limited().add(one));
+    }
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<SuppressionList.Changed> result : threads.invokeAll(writers)) {
+        assertThat(result.get().count() + result.get().problems().size()).isOne();
+      }
+    }
+    assertThat(list.list(Optional.of("racing"), "", 10).entries()).hasSize(3);
   }
 }

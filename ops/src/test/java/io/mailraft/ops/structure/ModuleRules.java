@@ -3,9 +3,11 @@ package io.mailraft.ops.structure;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Rules for the imports of each module, as docs/design.md lists them. */
@@ -148,5 +150,30 @@ final class ModuleRules {
         .should()
         .resideInAnyPackage(vague)
         .because("a package name must describe the content");
+  }
+
+  /** Returns the rule that code for addresses and domains folds only ASCII letters. */
+  static ArchRule asciiCase(String root) {
+    Set<String> folding =
+        Set.of("toLowerCase", "toUpperCase", "equalsIgnoreCase", "compareToIgnoreCase");
+    return noClasses()
+        .that()
+        .resideInAnyPackage(
+            root + ".router..",
+            root + ".delivery.route..",
+            root + ".delivery.tls..",
+            root + ".node.srs..",
+            root + ".node.suppression..")
+        .or()
+        .haveNameMatching(
+            ".*\\.(Address(Pattern|Rules)|DomainName|FromDomain|SenderCheck|ReturnPath).*")
+        .should()
+        .callMethodWhere(
+            DescribedPredicate.describe(
+                "String folds the case",
+                call ->
+                    call.getTargetOwner().isEquivalentTo(String.class)
+                        && folding.contains(call.getName())))
+        .because("the Kelvin sign would become k; use AsciiCase");
   }
 }

@@ -67,6 +67,11 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void addresses_and_domains_are_not_compared_with_the_case_folding_of_unicode() {
+    assertThat(violations(List.of(ModuleRules.asciiCase(ROOT)), PROGRAM)).isEmpty();
+  }
+
+  @Test
   void class_cycles_are_small_and_stay_inside_a_package() {
     List<Set<String>> cycles =
         ClassCycles.find(PROGRAM.stream().filter(type -> inPackage(type, "delivery")).toList());
