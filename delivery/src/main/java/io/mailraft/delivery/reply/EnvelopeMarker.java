@@ -81,7 +81,7 @@ final class EnvelopeMarker {
                   || (bare && (isQuoted(start, end) || standsAfterColon(start, end)))
                   || (chars >= CUT_CHARS_MIN && isCut(start, end));
           // Otherwise userunknown@ would replace "User unknown".
-          if (found && (hasBlank || text.skip(start, c -> c != ' ') >= end)) {
+          if (found && (hasBlank || text.lower().indexOf(' ', start, end) < 0)) {
             text.mark(start, end, placeholder);
           }
         });

@@ -25,10 +25,11 @@ final class FormMarker {
 
   private static final Set<String> MAILBOXES =
       Set.of("user", "recipient", "mailbox", "account", "address", "alias", "sender");
-  private static final Set<String> MISSING = Set.of("unknown", "such", "invalid");
+  private static final Set<String> MISSING = Set.of("unknown", "such");
   private static final Set<String> NOT_FOUND = Set.of("unknown", "exist", "exists", "found");
-  private static final Set<String> BEFORE_LINK = Set.of("using", "see", "visit");
-  private static final Set<String> LISTED = Set.of("listed", "blacklisted", "blocked");
+  private static final Set<String> BEFORE_LINK = Set.of("using", "see", "visit", "query");
+  private static final Set<String> LISTED =
+      Set.of("listed", "blacklisted", "blocked", "rejected", "refused", "denied", "ip");
   private static final Set<String> PLACES = Set.of("at", "by", "in", "on");
 
   /** Words that follow a full stop without a blank in some replies. */
@@ -112,7 +113,8 @@ final class FormMarker {
   /** Marks an address without a domain, or one that was cut. */
   private void markInAngleBrackets(int start) {
     int end = text.skip(start, c -> c > ' ' && "<>[:".indexOf(c) < 0);
-    if (text.at(end) != '[' && text.at(end) != ':' && text.skip(start, c -> !isLetter(c)) < end) {
+    boolean ends = text.at(end) == '>' || text.at(end - 1) == '.' || end == text.length();
+    if (ends && hasLetter(start, end)) {
       text.mark(start, end, Placeholder.ADDRESS);
     }
   }
@@ -137,7 +139,7 @@ final class FormMarker {
       int start = text.skip(colon + 1, c -> c == ' ');
       int end = text.skip(start, c -> c > ' ' && "<>()[],;:\"".indexOf(c) < 0);
       if (!links.get(start)
-          && text.skip(start, c -> !isLetter(c)) < end
+          && hasLetter(start, end)
           && !isLetter(text.at(text.skip(end, c -> c == ' ')))) {
         text.mark(start, end, Placeholder.ADDRESS);
       }
@@ -267,9 +269,12 @@ final class FormMarker {
     return false;
   }
 
+  private boolean hasLetter(int start, int end) {
+    return text.lower().substring(start, end).chars().anyMatch(MarkedText::isLetter);
+  }
+
   private boolean hasLetterAndDigit(int start, int end) {
-    String part = text.lower().substring(start, end);
-    return part.chars().anyMatch(MarkedText::isLetter)
-        && part.chars().anyMatch(MarkedText::isDigit);
+    return hasLetter(start, end)
+        && text.lower().substring(start, end).chars().anyMatch(MarkedText::isDigit);
   }
 }

@@ -222,6 +222,7 @@ class PlaceholdersTest {
         "550 5.1.1 <rbl=x@example.net>: Recipient address rejected: User unknown",
         "550 5.1.1 unknown user: \"spamhaus\"",
         "550 5.1.1 User doesn't exist: throttle",
+        "550 Mailbox unavailable (S2017062302). [am5.prod.example.net 2026-01-31T10:00:00.000Z 08DC]",
         "550 5.1.1 Recipient address rejected: dnsbl.example",
         "550 Invalid Recipient - https://community.example.net/DOC-1369#550 [rBl-4DjxQ.uk12]",
         "550 5.1.0 - Unknown address error 550-'a@example.net... User unknown'"
@@ -236,6 +237,7 @@ class PlaceholdersTest {
       strings = {
         "550 5.7.1 zen.spamhaus.org",
         "550 No, see dnsbl.example.net",
+        "550 5.7.1 Rejected by dnsbl.example.net",
         "550 Rejected, dnsbl.example.net/lookup",
         "550 https://support.example.net/dnsbl-lookup.cgi?address=a@to.example"
       })
