@@ -279,6 +279,10 @@ class SigningTest {
       throws Exception {
     assertThat(node.signers(send("plain", "a@free.example", "From: a@news.example.com")))
         .containsExactly(PROVIDER);
+    assertThat(
+            node.signers(
+                send("plain", "a@free.example", "From: a@news.example.com\r\nX-Key: example.com")))
+        .containsExactly(PROVIDER);
     Reply aligned = send("plain", "a@free.example", "From: a@news.provider.example");
     assertThat(node.signers(aligned)).isEmpty();
     node.awaitTimeline(aligned, "and provider.example is reserved for other accounts");
@@ -294,6 +298,11 @@ class SigningTest {
     Reply aligned = send("shop", "a@shop.example", header + "ceo@provider.example");
     assertThat(node.signers(aligned)).isEmpty();
     node.awaitTimeline(aligned, "cannot use the sender domain that a rule or hook has set");
+    assertThat(
+            node.signers(
+                send("shop", "a@shop.example", header + "boss@example.com\r\nX-Key: example.com")))
+        .as("a hook that selects the key")
+        .containsExactly("example.com", PROVIDER);
     assertThat(node.signers(send("", "a@shop.example", header + "boss@example.com")))
         .containsExactly("example.com", PROVIDER);
   }

@@ -94,7 +94,10 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
     boolean signsForDomain = !forwarded && permission.scope() != Scope.OTHER_DOMAINS;
     try {
       List<SigningKey> selected = selectedByHooks(claim);
-      selected.removeIf(key -> forwarded && mayBeAligned(key.domain(), permission.domain()));
+      selected.removeIf(
+          key ->
+              mayBeAligned(key.domain(), permission.domain())
+                  && (forwarded || passesReservedParent(key, permission)));
       if (selected.isEmpty() && signsForDomain) {
         selected.addAll(closest(permission));
       }
@@ -133,6 +136,16 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
       }
     }
     return selected;
+  }
+
+  /**
+   * Returns whether an aligned key would sign a subdomain that the client has chosen below a domain
+   * of other accounts. Hooks often select keys by header fields, which the client writes.
+   */
+  private static boolean passesReservedParent(SigningKey key, SigningPermission permission) {
+    return permission.scope() == Scope.UNLESS_FORWARDED
+        && !permission.reservedParent().isEmpty()
+        && !keyDomains(permission).contains(key.domain());
   }
 
   /**
