@@ -71,7 +71,8 @@
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version>
-    <preact.version>10.28.0</preact.version>
+    <!-- The last version before CVE-2026-22028. There is no WebJar of the versions with the fix. -->
+    <preact.version>10.26.4</preact.version>
     <protobuf.version>3.25.9</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <re2j.version>1.9</re2j.version>
@@ -569,6 +570,8 @@
                     <exclude>org.eclipse.angus:smtp:(,2.0.4)</exclude>
                     <!-- DOMPurify: CVE-2026-41238 to -41240, -49458, -49459, -49978 -->
                     <exclude>org.webjars:swagger-ui:(,5.32.7)</exclude>
+                    <!-- CVE-2026-22028 -->
+                    <exclude>org.webjars.npm:preact:[10.26.5,10.28.2)</exclude>
                     <!-- CVE-2026-24400 -->
                     <exclude>org.assertj:assertj-core:(,3.27.7)</exclude>
                     <!-- CVE-2022-25647 -->
