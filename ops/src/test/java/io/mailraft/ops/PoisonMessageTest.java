@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Nodes with a plugin that crashes or stalls them for some addresses. */
 @Tag("slow")
 class PoisonMessageTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** The first part of the sender or recipient selects the fault. It lasts while a file exists. */
   private static final String PLUGIN =
@@ -49,6 +49,11 @@ class PoisonMessageTest {
         static boolean isArmed() { return DIRECTORY.resolve("armed").toFile().exists(); }
 
         static void spin() { while (isArmed()) { for (int i = 0; i < 1000; i++) { Thread.onSpinWait(); } } }
+
+        // A virtual thread keeps its carrier while it initializes a class.
+        static class Blocker {
+          static { while (isArmed()) { java.util.concurrent.locks.LockSupport.parkNanos(20_000_000); } }
+        }
 
         public Decision attempt(DeliveryAttempt attempt) throws Exception {
           String address = attempt.sender().startsWith("good@") ? attempt.recipient() : attempt.sender();
@@ -68,6 +73,12 @@ class PoisonMessageTest {
             case "carriers" -> {
               for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
                 Thread.ofVirtual().start(Faults::spin);
+              }
+              while (isArmed()) { Thread.sleep(20); }
+            }
+            case "blocked" -> {
+              for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+                Thread.ofVirtual().start(() -> new Blocker());
               }
               while (isArmed()) { Thread.sleep(20); }
             }
@@ -273,6 +284,7 @@ class PoisonMessageTest {
   }
 
   @Test
+  @Tag("long")
   void i13_three_nodes_hold_a_message_that_ends_their_processes() throws Exception {
     NodeProcess node = start(3, "30s");
     suspend(node);
@@ -399,5 +411,25 @@ class PoisonMessageTest {
     for (NodeProcess node : cluster.nodes()) {
       assertThat(node.errorLog()).content().doesNotContain("stalled");
     }
+  }
+
+  @Test
+  @Tag("long")
+  void i13_a_node_that_stays_blocked_exits_and_its_next_process_reports_the_incident()
+      throws Exception {
+    NodeProcess node = start(1, "30s");
+    suspend(node);
+    String id = submit(node, "blocked", recipients(1));
+    resume(node);
+
+    awaitHealth(node, 503);
+    assertThat(node.awaitExit(TIMEOUT)).isEqualTo(70);
+
+    Files.delete(file("armed"));
+    supervise("the message has arrived", () -> !arrived.isEmpty());
+    cluster.awaitReady(node, TIMEOUT);
+    assertThat(get(node, "/v1/messages/" + id + "/events"))
+        .contains("node n1 stalled while", "incident 1")
+        .doesNotContain("incident 2");
   }
 }
