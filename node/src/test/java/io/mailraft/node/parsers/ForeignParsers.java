@@ -14,6 +14,7 @@ import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.suppression.InvalidCsvException;
 import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigException;
+import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.UnsendableContentException;
 import io.mailraft.delivery.content.BodyScanner;
@@ -85,6 +86,14 @@ final class ForeignParsers {
   private static final String MULTIPART = "Content-Type: multipart/mixed; boundary=b\r\n\r\n";
   private static final String DRAFT = json("{'from':'a@example.com','to':'b@example.com',…}");
   private static final String REPORT = "Content-Type: message/delivery-status\r\n\r\n";
+
+  private static final ReplyContext ANSWERED =
+      new ReplyContext(
+          ReplyContext.Stage.RCPT,
+          List.of("a@b.c", "aaaa@example.com"),
+          List.of("user@example.org"),
+          List.of("0123456789abcdef00"),
+          List.of("192.0.2.1"));
 
   /** Combining marks, which Unicode normalization has to sort. */
   private static final String MARKS = "a«\u0301»«\u0316»";
@@ -630,8 +639,10 @@ final class ForeignParsers {
                 "reply-classifier",
                 text ->
                     SmtpReply.find(text)
-                        .map(reply -> new RuleClassifier().classify("mx.example", reply)))
-            .covers("SmtpReply RuleClassifier")
+                        .map(
+                            reply ->
+                                new RuleClassifier().classify("mx.example", reply.in(ANSWERED))))
+            .covers("SmtpReply RuleClassifier EnvelopeMarker FormMarker")
             .upTo(8_000)
             .example("550 5.1.1 <a@example.com>: User unknown")
             .special(" .@<\"':-1[\n", "550 …")
