@@ -4,11 +4,13 @@ import static io.mailraft.node.parsers.ForeignParser.ofBytes;
 import static io.mailraft.node.parsers.ForeignParser.ofText;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpStatusException;
 import io.grpc.StatusRuntimeException;
+import io.mailraft.api.BackupReader;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.suppression.InvalidCsvException;
@@ -61,8 +63,10 @@ import io.mailraft.queue.MessageId;
 import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.router.EmailAddresses;
 import io.netty.handler.codec.DecoderException;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -85,6 +89,7 @@ final class ForeignParsers {
   private static final String DATA = MAIL + "RCPT TO:<b@example.com>\r\nDATA\r\n";
   private static final String MULTIPART = "Content-Type: multipart/mixed; boundary=b\r\n\r\n";
   private static final String DRAFT = json("{'from':'a@example.com','to':'b@example.com',…}");
+  private static final String BACKUP = "mailraft backup 1\n";
   private static final String REPORT = "Content-Type: message/delivery-status\r\n\r\n";
 
   private static final ReplyContext ANSWERED =
@@ -488,6 +493,11 @@ final class ForeignParsers {
             .special("- A=", "…", "-----BEGIN …", pem)
             .within(pem, "«MIAwgDCA»")
             .shapes("«-----BEGIN PRIVATE KEY-----»", "-----BEGIN «PRIVATE KEY»"),
+        ofBytes("backup", ForeignParsers::backup)
+            .covers("BackupReader")
+            .refusesWith(IOException.class)
+            .example(BACKUP + "\2\n\0")
+            .within(BACKUP + "…", "«\2\n\0»", "«\4\22\2\n\0»", "«\0»", "«\177{»"),
         ofText("join-token", JoinParsers::token)
             .covers("JoinToken")
             .refusesWith(IllegalArgumentException.class)
@@ -516,6 +526,19 @@ final class ForeignParsers {
       }
     }
     return DeliverySelection.of(selection.build(), 0);
+  }
+
+  /** Reads records as far as the input goes. The checksum at the end of a file is hard to guess. */
+  private static boolean backup(byte[] content) throws IOException {
+    try (BackupReader reader =
+        new BackupReader(Path.of("backup"), new ByteArrayInputStream(content))) {
+      int left = content.length - BACKUP.length();
+      while (left > 0) {
+        int size = reader.next().getSerializedSize();
+        left -= CodedOutputStream.computeUInt32SizeNoTag(size) + size;
+      }
+      return true;
+    }
   }
 
   private static List<ForeignParser> content() {
