@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.EvaluationResult;
+import io.mailraft.ops.structure.BacktrackingRule.Exemption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -123,6 +124,37 @@ final class ModuleRulesTest {
     assertThat(violations(ModuleRules.libraries(SAMPLES), samples))
         .isNotEmpty()
         .allMatch(text -> text.contains("delivery.ImportsYaml"));
+  }
+
+  @Test
+  void i13_only_listed_classes_use_backtracking_expressions() {
+    assertThat(violations(List.of(BacktrackingRule.of(ROOT, BacktrackingRule.EXEMPTIONS)), PROGRAM))
+        .isEmpty();
+    assertThat(BacktrackingRule.unused(ROOT, BacktrackingRule.EXEMPTIONS, PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void i13_backtracking_expressions_and_unused_exemptions_are_found_in_sample_classes() {
+    JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES + ".regex");
+    assertThat(
+            String.join(
+                "\n", violations(List.of(BacktrackingRule.of(SAMPLES, List.of())), samples)))
+        .contains(
+            "String.matches(",
+            "String.replaceFirst(",
+            "String.replaceAll(",
+            "String.split(",
+            "String.splitWithDelimiters(",
+            "Pattern.compile(",
+            "java.util.Scanner",
+            "onPattern(",
+            "getPathMatcher(",
+            "newDirectoryStream(")
+        .doesNotContain("regex.Linear");
+    Exemption unused = new Exemption("regex.Linear", "sample");
+    List<Exemption> exemptions = List.of(new Exemption("regex.Backtracking", "sample"), unused);
+    assertThat(violations(List.of(BacktrackingRule.of(SAMPLES, exemptions)), samples)).isEmpty();
+    assertThat(BacktrackingRule.unused(SAMPLES, exemptions, samples)).containsExactly(unused);
   }
 
   private static List<String> violations(List<ArchRule> rules, JavaClasses classes) {
