@@ -68,7 +68,8 @@ final class GrowthCheck {
     try {
       Optional<String> violation = Optional.empty();
       for (; bytes * SIZE_FACTOR <= bytesMax && violation.isEmpty(); bytes *= SIZE_FACTOR) {
-        int times = shape.timesIn(bytes * SIZE_FACTOR) / SIZE_FACTOR;
+        // The number is even, so that quotes are closed in both inputs or in neither.
+        int times = shape.timesIn(bytes * SIZE_FACTOR) / SIZE_FACTOR / 2 * 2;
         if (times >= TIMES_MIN) {
           violation = compare(parser, shape.repeated(times), shape.repeated(times * SIZE_FACTOR));
         }
