@@ -436,6 +436,21 @@ class AccountsTest extends SendApiCase {
   }
 
   @Test
+  void i13_a_caller_cannot_choose_the_action_of_an_audit_entry() throws Exception {
+    add(account("inventive"), Role.OPERATE);
+    String login = "Bearer " + addKey("inventive").getSecret();
+    for (String action : List.of("remove account", "x".repeat(100_000))) {
+      String order = "{\"action\": \"%s\", \"run\": true, \"reason\": \"invented\"}";
+      assertThat(post("orders", order.formatted(action), login)).isEqualTo(400);
+    }
+    await("the failed calls in the audit log", () -> audit("invented").size() == 2);
+    for (AuditEntry entry : audit("invented")) {
+      assertThat(entry.getSerializedSize()).isLessThan(4_000);
+      assertThat(entry.getAction()).isEqualTo("create order");
+    }
+  }
+
+  @Test
   void the_audit_log_names_changes_without_secrets() throws Exception {
     add(account("watched"), Role.READ);
     AddKeyResponse key = addKey("watched");

@@ -75,9 +75,11 @@ record AuditedChange(String action, String target, String settings, String reaso
                   : change(created.getAction(), target(created), created));
     }
     return switch (request) {
+      // The call has failed, so its action can be any text. Each action has a limit of entries.
       case CreateOrderRequest order ->
           order.getRun()
-              ? Optional.of(change(order.getAction(), target(order), order))
+              ? Optional.of(
+                  change(words(call.method()), order.getAction() + " " + target(order), order))
               : Optional.empty();
       case OrderZoneRequest order when order.getOrder() != ZoneOrder.ZONE_ORDER_UNSPECIFIED ->
           Optional.of(
