@@ -376,6 +376,7 @@ final class Node implements AutoCloseable {
             config,
             submission -> router().route(submission),
             forwardedSenders::isForwarded,
+            access.authenticator()::reservedDomains,
             clock,
             metrics);
     ReportRecorder reports = new ReportRecorder(queue, replies, automaticSuppression);

@@ -218,6 +218,25 @@ class SigningTest {
   }
 
   @Test
+  void i12_an_address_counts_if_only_some_receivers_take_it_for_a_quote_or_comment()
+      throws Exception {
+    for (String from :
+        List.of(
+            "=?utf-8?q?\"?= <ceo@provider.example> =?utf-8?q?\"?= <a@shop.example>",
+            "=?utf-8?q?(?= <ceo@provider.example>, =?utf-8?q?)?= <a@shop.example>",
+            "[(] <ceo@provider.example>, [)] <a@shop.example>",
+            "\\( <ceo@provider.example> ) <a@shop.example>")) {
+      assertThat(node.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
+      assertThat(send("shop", "a@shop.example", "From: " + from).code()).as(from).isEqualTo(550);
+    }
+    for (String name : List.of("=?utf-8?q?Ann_(Sales)?=", "\"=?utf-8?q?Ann?= \\\"A\\\"\"")) {
+      assertThat(
+              node.signers(send("shop", "a@shop.example", "From: " + name + " <a@shop.example>")))
+          .containsExactly("shop.example", PROVIDER);
+    }
+  }
+
+  @Test
   void i12_accounts_of_the_users_file_need_the_right_for_reserved_domains() throws Exception {
     assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
     assertThat(node.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");
@@ -343,8 +362,8 @@ class SigningTest {
   }
 
   /** Returns the signers of the notification about a message that bounces. */
-  private List<String> notificationSigners(String login, String sender, String parameters)
-      throws Exception {
+  private static List<String> notificationSigners(
+      SigningNode node, String login, String sender, String parameters) throws Exception {
     try (SmtpClientSession session = node.connect(OPEN, login)) {
       String path = "<" + sender + ">" + parameters;
       id(SigningNode.send(session, path, "unknown@example.net", "From: " + sender));
@@ -353,12 +372,30 @@ class SigningTest {
   }
 
   @Test
+  void i12_a_parent_of_a_reserved_domain_gets_no_signed_body_in_a_notification(
+      @TempDir Path directory) throws Exception {
+    try (SigningNode british =
+        new SigningNode(directory, "mailerDaemon: { address: daemon@mx.corp.co.example }\n")) {
+      british.keys("corp.co.example");
+      british.set(account("corp", "corp.co.example"));
+      british.set(account("plain"));
+      assertThat(notificationSigners(british, "plain", "a@co.example", " RET=FULL")).isEmpty();
+      assertThat(notificationSigners(british, "plain", "a@b.mx.corp.co.example", " RET=FULL"))
+          .isEmpty();
+      for (String login : List.of("corp", "")) {
+        assertThat(notificationSigners(british, login, login + "a@corp.co.example", " RET=FULL"))
+            .containsExactly("corp.co.example");
+      }
+    }
+  }
+
+  @Test
   void i12_notifications_give_no_signature_to_the_text_of_strangers() throws Exception {
-    assertThat(notificationSigners("", "dsn@outside.example", "")).isEmpty();
-    assertThat(notificationSigners("shop", "full@shop.example", " RET=FULL")).isEmpty();
-    assertThat(notificationSigners("shop", "header@shop.example", ""))
+    assertThat(notificationSigners(node, "", "dsn@outside.example", "")).isEmpty();
+    assertThat(notificationSigners(node, "shop", "full@shop.example", " RET=FULL")).isEmpty();
+    assertThat(notificationSigners(node, "shop", "header@shop.example", ""))
         .containsExactly("example.com", PROVIDER);
-    assertThat(notificationSigners("corp", "full@example.com", " RET=FULL"))
+    assertThat(notificationSigners(node, "corp", "full@example.com", " RET=FULL"))
         .containsExactly("example.com", PROVIDER);
   }
 }

@@ -10,6 +10,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.SmtpConfig;
 import io.mailraft.delivery.SigningPermission;
 import io.mailraft.delivery.SigningPermission.Scope;
+import io.mailraft.node.auth.ReservedDomains;
 import io.mailraft.node.hook.HookDecision;
 import io.mailraft.node.hook.HookException;
 import io.mailraft.node.submission.ClientEnvelope;
@@ -49,6 +50,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,6 +77,7 @@ public final class NotificationSender implements AutoCloseable {
   private final MailraftConfig config;
   private final ZoneChooser zones;
   private final BiPredicate<String, String> isForwarded;
+  private final Supplier<Optional<ReservedDomains>> reserved;
   private final InstantSource clock;
   private final Map<NotificationKind, Counter> counters = new EnumMap<>(NotificationKind.class);
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
@@ -89,12 +92,14 @@ public final class NotificationSender implements AutoCloseable {
   /**
    * @param zones selects the zone of each notification
    * @param isForwarded returns whether mail of a sender in a zone is forwarded mail
+   * @param reserved returns the domains that accounts have; empty before the node has read them
    */
   public NotificationSender(
       Queue queue,
       MailraftConfig config,
       ZoneChooser zones,
       BiPredicate<String, String> isForwarded,
+      Supplier<Optional<ReservedDomains>> reserved,
       InstantSource clock,
       MeterRegistry metrics) {
     for (NotificationKind kind :
@@ -111,6 +116,7 @@ public final class NotificationSender implements AutoCloseable {
     this.config = config;
     this.zones = zones;
     this.isForwarded = isForwarded;
+    this.reserved = reserved;
     this.clock = clock;
     this.thread = Thread.ofVirtual().name("notifications").unstarted(this::run);
   }
@@ -301,10 +307,29 @@ public final class NotificationSender implements AutoCloseable {
         permission.scope() != Scope.OTHER_DOMAINS
             && permission.reservedParent().isEmpty()
             && domain.lastIndexOf('.') > 0
-            && (own.endsWith(domain) || domain.endsWith(own));
+            && (domain.endsWith(own)
+                || (own.endsWith(domain)
+                    && (permission.scope() == Scope.ALWAYS || !isReservedBelow(domain, own))));
     return original.getReturned().equals("FULL") && !sharesKeys
         ? Optional.of("the notification returns the body of a message of another domain")
         : Optional.empty();
+  }
+
+  /**
+   * Returns whether a subdomain, or a domain between it and a parent, is reserved. A client that
+   * can use the parent, for example a public suffix, has no right to the keys of those domains.
+   *
+   * @param parent begins with a dot, like the subdomain
+   */
+  private boolean isReservedBelow(String parent, String subdomain) {
+    Optional<ReservedDomains> domains = reserved.get();
+    int end = subdomain.length() - parent.length();
+    for (int dot = 0; dot < end; dot = subdomain.indexOf('.', dot + 1)) {
+      if (domains.isEmpty() || domains.get().contains(subdomain.substring(dot + 1))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static String about(NotificationKind kind) {
