@@ -289,6 +289,19 @@ class SelectionOrdersTest {
   }
 
   @Test
+  void i13_ended_orders_with_large_selections_displace_the_oldest_ones() throws Exception {
+    Selection.Builder large = Selection.newBuilder();
+    IntStream.range(0, 250).forEach(i -> large.addTags(i + "x".repeat(990)));
+    List<String> ids = new ArrayList<>();
+    for (int i = 0; i < 12; i++) {
+      ids.add(run(order("hold", large)).getId());
+    }
+    QueueOrders orders = queue.selectionOrders();
+    QueueCluster.await("deletion of the first order", () -> orders.find(ids.getFirst()).isEmpty());
+    assertThat(orders.find(ids.getLast())).isPresent();
+  }
+
+  @Test
   void invalid_orders_are_rejected_with_the_field() {
     QueueOrders orders = queue.selectionOrders();
     record Case(CreateOrderRequest.Builder request, String message) {}

@@ -40,6 +40,9 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
   /** Maximum number of ended orders that are kept. */
   private static final int ENDED_MAX = 500;
 
+  /** Maximum size of the ended orders that are kept. Reviews and lists read all of them. */
+  private static final long ENDED_BYTES_MAX = 2 << 20;
+
   private static final Duration ENDED_KEPT = Duration.ofDays(7);
 
   /** Time after which an order that nobody has started is stopped. */
@@ -336,14 +339,19 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
   private void review() throws QueueException {
     long now = clock.millis();
     List<StoredOrder> all = store.all();
-    long ended = all.stream().filter(order -> OrderState.of(order).ended()).count();
+    List<StoredOrder> kept = all.stream().filter(order -> OrderState.of(order).ended()).toList();
+    long ended = kept.size();
+    long endedBytes = kept.stream().mapToLong(StoredOrder::getSerializedSize).sum();
     for (StoredOrder order : all) {
       String id = order.getOrder().getId();
       OrderState state = OrderState.of(order);
       if (state.ended()) {
-        if (ended > ENDED_MAX || now - order.getOrder().getEndedMillis() > ENDED_KEPT.toMillis()) {
+        if (ended > ENDED_MAX
+            || endedBytes > ENDED_BYTES_MAX
+            || now - order.getOrder().getEndedMillis() > ENDED_KEPT.toMillis()) {
           store.delete(id);
           ended--;
+          endedBytes -= order.getSerializedSize();
         }
       } else if (state.active()) {
         start(id);
