@@ -13,8 +13,10 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One recipient decides nothing about the mail of others. */
@@ -22,15 +24,22 @@ class OneRecipientTest {
   private static final String A = "127.0.3.11";
   private static final String B = "127.0.3.12";
   private static final String LISTED = "554 5.7.1 Listed in an RBL";
+  private static final String BLOCK = "Client host [" + A + "] blocked using zen.spamhaus.org";
+
+  /** Postfix has asked the host of the recipient's domain. */
+  private static final String UNVERIFIED =
+      "450 4.1.1 <{}>: Recipient address rejected: unverified address: ";
+
+  private final List<SmtpSink.Received> received = new CopyOnWriteArrayList<>();
 
   /** Refuses all recipients but good@; {@code {}} in the reply stands for the recipient. */
-  private static SmtpSink refusing(String reply) throws IOException {
+  private SmtpSink refusing(String reply) throws IOException {
     SinkScript script =
         point ->
             point.stage() == SessionStage.RCPT && !point.argument().startsWith("good@")
                 ? SinkAction.reply(reply.replace("{}", point.argument()))
                 : SinkAction.PROCEED;
-    return SmtpSink.start(SmtpSink.Options.of(message -> {}).withScript(script));
+    return SmtpSink.start(SmtpSink.Options.of(received::add).withScript(script));
   }
 
   private static Outcome send(Rig rig, String recipient) throws InterruptedException {
@@ -54,6 +63,56 @@ class OneRecipientTest {
               Outcome.Bounced.class,
               bounced -> assertThat(bounced.category()).isEqualTo(ReplyCategory.RECIPIENT_UNKNOWN));
       assertOtherMailFlows(rig);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "ada|" + UNVERIFIED + "host m.example[192.0.2.1] refused to talk to me: 554 " + BLOCK,
+        "\"host m.example[192.0.2.1] said\"|"
+            + UNVERIFIED
+            + "host m.example[192.0.2.1] said: 450 "
+            + BLOCK,
+        "ada|451 response to \"RCPT TO:<{}>\" from m.example [192.0.2.1] was: 450 " + BLOCK,
+        "\"c\\lient h\\ost b\\locked\"|550 Unknown local part client host blocked in <{}>",
+        "ada|550 5.7.1 Sorry " + A + ", this is not an open relay"
+      })
+  void words_of_a_stranger_in_the_reply_of_a_shared_host_pause_no_source(String local, String reply)
+      throws Exception {
+    try (SmtpSink sink = refusing(reply);
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      assertThat(send(rig, local + "@to.example")).isNotInstanceOf(Outcome.Delivered.class);
+      assertOtherMailFlows(rig);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "550 5.7.1 IP address blacklisted by recipient",
+        "554 5.7.1 Service unavailable; Recipient address [{}] blocked using list.example.net"
+      })
+  void lists_of_recipients_pause_no_source(String reply) throws Exception {
+    try (SmtpSink sink = refusing(reply);
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      for (String local : List.of("x1", "x2", "x3")) {
+        assertThat(send(rig, local + "@to.example")).isInstanceOf(Outcome.Bounced.class);
+      }
+      assertThat(send(rig, "good@to.example")).isInstanceOf(Outcome.Delivered.class);
+    }
+  }
+
+  @Test
+  void a_quoted_limit_does_not_become_the_limit_of_the_site() throws Exception {
+    try (SmtpSink sink = refusing(UNVERIFIED + "host m.example said: 452 Too many recipients");
+        Rig rig = Rig.to(sink.port()).start()) {
+      var _ = rig.deliver(rig.message("good@to.example", "ada@to.example"));
+      List<Outcome> outcomes = rig.deliver(rig.message("good@to.example", "good@to.example"));
+      assertThat(outcomes).hasSize(2).allMatch(Outcome.Delivered.class::isInstance);
+      assertThat(received).extracting(message -> message.recipients().size()).containsExactly(1, 2);
     }
   }
 

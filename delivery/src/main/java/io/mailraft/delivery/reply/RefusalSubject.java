@@ -26,6 +26,20 @@ final class RefusalSubject {
   /** Words with which Postfix and Exim quote the reply of another host. */
   private static final List<Phrase> QUOTED_HOST = phrases("said", "sent rcpt to * response");
 
+  /**
+   * Words with which hosts begin the result of asking another host, or repeat a header field. They
+   * are searched before placeholders are put in, because a local part can make these hide them.
+   */
+  private static final List<Phrase> QUOTATION =
+      phrases(
+          "unverified|undeliverable address",
+          "called ip sent",
+          "response to rcpt|mail|helo|ehlo|initial",
+          "error from remote mail server",
+          "remote host|server said|returned|replied|responded",
+          "rejected address saying",
+          "failing address in");
+
   private final ReplyText text;
   private final ReplyContext context;
   private final ReplyWords words;
@@ -44,6 +58,11 @@ final class RefusalSubject {
     return phrases.stream().anyMatch(phrase -> phrase.isIn(reply.words()));
   }
 
+  /** Returns whether the reply has a text that a stranger may have written. */
+  private boolean quotes() {
+    return has(words, QUOTED_HOST) || has(new ReplyWords(text.withoutPlaceholders()), QUOTATION);
+  }
+
   /**
    * Returns what a refusal says about other mail.
    *
@@ -54,8 +73,8 @@ final class RefusalSubject {
     if (stage == ReplyContext.Stage.CONNECTION) {
       return Scope.CONNECTION;
     }
-    if (has(words, QUOTED_HOST)) {
-      return Scope.DELIVERY; // The owner of the recipient's domain may have written the text.
+    if (quotes()) {
+      return Scope.DELIVERY;
     }
     if (namesSource(ownText)) {
       return Scope.CONNECTION;
@@ -88,7 +107,7 @@ final class RefusalSubject {
   private boolean isChosenByClient(String name) {
     return Stream.of(context.recipients(), context.senders(), context.ids())
         .flatMap(List::stream)
-        .anyMatch(value -> AsciiCase.lower(value).contains(AsciiCase.lower(name)));
+        .anyMatch(value -> ReplyText.plain(value).contains(AsciiCase.lower(name)));
   }
 
   private static boolean hasIpAddress(String someText, String address) {
@@ -117,6 +136,7 @@ final class RefusalSubject {
   /** Returns the recipients whose own address the reply refuses. */
   Set<String> refusedAddresses() {
     if (has(words, SENDER_OR_CLIENT)
+        || (context.stage() == ReplyContext.Stage.CONTENT && quotes())
         || words.status().endsWith(".1.7")
         || words.status().endsWith(".1.8")) {
       return Set.of();

@@ -9,9 +9,11 @@ import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.router.EmailAddresses;
 import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -139,26 +141,50 @@ final class ReplyText {
     return text;
   }
 
+  /** Returns the code and the text with all that the host repeats. */
+  String withoutPlaceholders() {
+    return code + " " + marked.lower();
+  }
+
+  /** Returns the text without what may be from the content: links and quotations. */
+  String withoutContent() {
+    return render(contentMarked());
+  }
+
+  private MarkedText contentMarked() {
+    if (context.stage() != ReplyContext.Stage.CONTENT) {
+      return marked.copy();
+    }
+    MarkedText text = linksMarked();
+    markQuotations(text);
+    return text;
+  }
+
+  /** Returns a value as a host may repeat it: without quoting, and without variants of letters. */
+  static String plain(String value) {
+    return AsciiCase.lower(Normalizer.normalize(value, Normalizer.Form.NFKC))
+        .replace("\\", "")
+        .replace("\"", "");
+  }
+
   /**
    * Returns the text without all that a stranger may have chosen, in whatever form the host repeats
    * it: words of local parts and ids, and after the content also links and quotations. Words of the
    * host can be missing, too.
    */
   String withoutForeignWords() {
-    boolean contentSeen = context.stage() == ReplyContext.Stage.CONTENT;
-    MarkedText text = contentSeen ? linksMarked() : marked.copy();
-    if (contentSeen) {
-      markQuotations(text);
-    }
+    MarkedText text = contentMarked();
     Set<String> words = new HashSet<>();
     StringBuilder recipients = new StringBuilder();
     for (String recipient : context.recipients()) {
-      words.addAll(ReplyWords.wordsOf(localPart(recipient)));
+      addWords(localPart(recipient), words);
+      recipients.append(plain(localPart(recipient))).append(' ');
     }
+    markNumbers(text, recipients.toString());
     words.forEach(word -> recipients.append(word).append(' '));
     // All mail of a sender has its words, so fragments like "host" in hosting@ are not removed.
-    context.senders().forEach(sender -> words.addAll(ReplyWords.wordsOf(localPart(sender))));
-    context.ids().forEach(id -> words.addAll(ReplyWords.wordsOf(id)));
+    context.senders().forEach(sender -> addWords(localPart(sender), words));
+    context.ids().forEach(id -> addWords(id, words));
     int start = text.skip(0, c -> !isLetterOrDigit(c));
     while (start < Math.min(text.length(), CHARS_MAX)) {
       int end = text.skip(start, c -> isLetterOrDigit(c) || c == '\'' || c >= 0x80);
@@ -171,6 +197,26 @@ final class ReplyText {
       start = text.skip(end, c -> !isLetterOrDigit(c));
     }
     return render(text);
+  }
+
+  private static void addWords(String value, Set<String> words) {
+    words.addAll(ReplyWords.wordsOf(value));
+    words.addAll(ReplyWords.wordsOf(plain(value)));
+  }
+
+  /** Marks IP addresses and enhanced codes that are in local parts. They are not words. */
+  private static void markNumbers(MarkedText text, String localParts) {
+    IntPredicate inNumber = c -> isLetterOrDigit(c) || c == '.' || c == ':';
+    int start = text.skip(0, inNumber.negate());
+    while (start < Math.min(text.length(), CHARS_MAX)) {
+      int end = text.skip(start, inNumber);
+      int last = isLetterOrDigit(text.at(end - 1)) ? end : end - 1;
+      String token = text.lower().substring(start, last);
+      if ((token.contains(".") || token.contains(":")) && localParts.contains(token)) {
+        text.mark(start, last, Placeholder.ADDRESS);
+      }
+      start = text.skip(end, inNumber.negate());
+    }
   }
 
   /** Marks from the first quote after a word to the last quote, because quotations can nest. */

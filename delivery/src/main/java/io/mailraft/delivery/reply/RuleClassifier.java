@@ -87,15 +87,23 @@ public final class RuleClassifier implements ReplyClassifier {
         category != certain.meaning().category() || action != certain.meaning().action(permanent);
 
     RefusalSubject subject = new RefusalSubject(replyText, reply.context());
+    Classification.Scope scope =
+        doubtful ? Classification.Scope.DELIVERY : subject.scope(category, ownText);
     if (action == ReplyAction.PAUSE_SOURCE
         && reply.context().stage() == ReplyContext.Stage.CONTENT
         && match.basis() != Classification.Basis.OWN_RULE
         && !subject.namesSource(text)) {
       // A link or domain in the content can be listed, too.
       action = permanent ? ReplyAction.BOUNCE : ReplyAction.DEFER;
-    } else if (action == ReplyAction.SLOW_DOWN && doubtful) {
+    } else if (action == ReplyAction.SLOW_DOWN && scope == Classification.Scope.DELIVERY) {
       action = ReplyAction.DEFER;
     }
+    // Words of the content must not make its recipient unknown.
+    boolean unknown =
+        category == ReplyCategory.RECIPIENT_UNKNOWN
+            && (reply.context().stage() != ReplyContext.Stage.CONTENT
+                || match(rules, mxHost, replyText.withoutContent(), permanent).meaning().category()
+                    == category);
     return new Classification(
         category,
         action,
@@ -103,8 +111,8 @@ public final class RuleClassifier implements ReplyClassifier {
         match.basis(),
         match.rule(),
         text,
-        doubtful ? Classification.Scope.DELIVERY : subject.scope(category, ownText),
-        category == ReplyCategory.RECIPIENT_UNKNOWN ? subject.refusedAddresses() : Set.of());
+        scope,
+        unknown ? subject.refusedAddresses() : Set.of());
   }
 
   /**

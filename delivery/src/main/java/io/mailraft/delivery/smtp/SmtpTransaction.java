@@ -553,7 +553,7 @@ public final class SmtpTransaction<R extends Recipient>
     SmtpReply reply = limitReply.orElseThrow();
     List<R> some = List.copyOf(beyondLimit);
     beyondLimit.clear();
-    if (!accepted.isEmpty() && limit(reply) != HostLimit.DOMAINS) {
+    if (!accepted.isEmpty() && limit(reply) != HostLimit.DOMAINS && mayConcernSite(reply)) {
       context.limits().learnRecipients(site, accepted.size());
     }
     if (!accepted.isEmpty() || decided) {
@@ -692,6 +692,11 @@ public final class SmtpTransaction<R extends Recipient>
     return category != ReplyCategory.GREYLISTED && category != ReplyCategory.IP_BLOCKLISTED;
   }
 
+  /** Returns false if a stranger may have chosen the words of a refusal. */
+  private boolean mayConcernSite(SmtpReply reply) {
+    return connection.classify(reply).scope() != Classification.Scope.DELIVERY;
+  }
+
   private HostLimit limit(SmtpReply reply) {
     return reply.code() < 400 ? HostLimit.NONE : connection.classify(reply).limit();
   }
@@ -722,7 +727,8 @@ public final class SmtpTransaction<R extends Recipient>
   private void useAnotherConnection(List<R> affected, SmtpReply reply) {
     exhausted = true;
     boolean isKnownLimit = !mayBeLimit(reply) || reply.code() == BAD_SEQUENCE;
-    if ((!wasIdle && isKnownLimit) || limit(reply) == HostLimit.MESSAGES) {
+    if (((!wasIdle && isKnownLimit) || limit(reply) == HostLimit.MESSAGES)
+        && mayConcernSite(reply)) {
       context.limits().learnMessages(site, messagesBefore);
     }
     for (R recipient : affected) {

@@ -260,6 +260,9 @@ class PlaceholdersTest {
         "RCPT; a; 550 5.1.1 Listed in an RBL; DELIVERY",
         "MAIL; a; 554 <" + SENDER + "> is in an RBL; DELIVERY",
         "RCPT; a; 550 Unverified: host mx.to.example said: 554 " + SOURCE + " in RBL; DELIVERY",
+        "RCPT; \"o\\ut.from.example\"; 554 In an RBL, no mail for out.from.example; RECIPIENTS",
+        "RCPT; \uff52\uff42\uff4c; 550 No rbl here; DELIVERY",
+        "CONTENT; a; 550 failing address in \"To:\" header is: " + SOURCE + " in RBL; DELIVERY",
         "CONTENT; a; 554 " + SOURCE + " is in an RBL; CONNECTION",
         "CONTENT; a; 554 [" + SOURCE + "] Not this one, http://a.example/rbl; DELIVERY",
         "CONTENT; a; 554 Bad subject \"" + SOURCE + " is in an RBL\"; DELIVERY"
@@ -267,6 +270,34 @@ class PlaceholdersTest {
   void only_words_of_the_host_can_concern_the_connection(
       Stage stage, String local, String reply, Classification.Scope scope) {
     assertThat(classify(stage, reply, SENDER, local + "@to.example").scope()).isEqualTo(scope);
+  }
+
+  @Test
+  void a_local_part_is_no_ip_address() {
+    assertThat(
+            classify("550 User 10.1.2.3 not found in directory", "10.1.2.3@to.example").category())
+        .isEqualTo(ReplyCategory.RECIPIENT_UNKNOWN);
+  }
+
+  @Test
+  void a_quoted_host_does_not_slow_down_the_site() {
+    String reply = "450 4.1.1 Unverified address: host mx.to.example said: 450 Rate limited";
+    assertThat(classify(reply, "a@to.example").action()).isEqualTo(ReplyAction.DEFER);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '`',
+      value = {
+        "554 Bad subject \"no such user kate@to.example\"; false",
+        "554 Not for <kate@to.example>, has http://a.example/no-such-user; false",
+        "550 failing address in \"To:\": no such user <kate@to.example>; false",
+        "554 No such user \"kate@to.example\"; true"
+      })
+  void repeated_content_does_not_make_a_recipient_unknown(String reply, boolean unknown) {
+    Classification found = classify(Stage.CONTENT, reply, "no-reply@a.example", "kate@to.example");
+    assertThat(found.unknownRecipients()).hasSize(unknown ? 1 : 0);
   }
 
   @Test
