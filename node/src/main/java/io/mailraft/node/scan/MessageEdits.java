@@ -1,5 +1,6 @@
 package io.mailraft.node.scan;
 
+import io.mailraft.config.AsciiCase;
 import io.mailraft.node.mime.SmtpPath;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.HeaderSection.Field;
@@ -9,8 +10,11 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -22,12 +26,16 @@ final class MessageEdits {
   /** Growth of a body beyond its double size. */
   private static final long BODY_GROWTH_MAX = 16 << 20;
 
-  /** Limit of changes of header fields, each of which can visit all fields. */
+  /** Limit of changes of header fields, each of which can move all fields. */
   private static final int HEADER_CHANGES_MAX = 2_000;
 
   private final Message message;
   private final Content content;
-  private final List<Field> fields;
+  private final List<Slot> fields = new ArrayList<>();
+
+  /** Fields by their name in lower case, in the order of the header section. */
+  private final Map<String, List<Slot>> byName = new HashMap<>();
+
   private boolean headersChanged;
   private int headerChanges;
   private Optional<String> sender = Optional.empty();
@@ -36,10 +44,21 @@ final class MessageEdits {
   private Optional<OutputStream> body = Optional.empty();
   private long bodyBytes;
 
+  /** Place of a field in the header section. Slots are compared by identity. */
+  private static final class Slot {
+    final List<Slot> sameName;
+    Field field;
+
+    Slot(List<Slot> sameName, Field field) {
+      this.sameName = sameName;
+      this.field = field;
+    }
+  }
+
   MessageEdits(Message message, Content content) {
     this.message = message;
     this.content = content;
-    this.fields = new ArrayList<>(message.headers().fields());
+    message.headers().fields().forEach(field -> insert(fields.size(), field));
   }
 
   /** Adds a field at the end of the header section. */
@@ -55,8 +74,24 @@ final class MessageEdits {
    */
   void insertHeader(int index, String name, String value) {
     countHeaderChange();
-    fields.add(Math.clamp(index, 0, fields.size()), new Field(name, value.strip()));
+    insert(Math.clamp(index, 0, fields.size()), new Field(name, value.strip()));
     headersChanged = true;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // There is one list for each name.
+  private void insert(int index, Field field) {
+    List<Slot> sameName = named(field.name());
+    int place = sameName.size();
+    for (int i = index; place > 0 && i < fields.size(); i++) {
+      place -= fields.get(i).sameName == sameName ? 1 : 0;
+    }
+    Slot slot = new Slot(sameName, field);
+    sameName.add(place, slot);
+    fields.add(index, slot);
+  }
+
+  private List<Slot> named(String name) {
+    return byName.computeIfAbsent(AsciiCase.lower(name), _ -> new ArrayList<>(1));
   }
 
   /**
@@ -74,12 +109,12 @@ final class MessageEdits {
    * @param number place among the fields with this name; the first is 1
    */
   void replaceHeader(int number, String name, String value) {
-    int index = index(number, name);
-    if (index < 0) {
+    Optional<Slot> slot = find(number, name);
+    if (slot.isEmpty()) {
       addHeader(name, value);
     } else {
       countHeaderChange();
-      fields.set(index, new Field(fields.get(index).name(), value.strip()));
+      slot.get().field = new Field(slot.get().field.name(), value.strip());
       headersChanged = true;
     }
   }
@@ -87,9 +122,8 @@ final class MessageEdits {
   /** Replaces the first field with a name, and removes the others. Adds it if there is none. */
   void setHeader(String name, String value) {
     replaceHeader(1, name, value);
-    while (index(2, name) >= 0) {
-      removeHeader(2, name);
-    }
+    List<Slot> sameName = named(name);
+    remove(sameName.subList(1, sameName.size()));
   }
 
   /**
@@ -101,25 +135,31 @@ final class MessageEdits {
   void removeHeader(int number, String name) {
     countHeaderChange();
     if (number == 0) {
-      headersChanged |= fields.removeIf(field -> field.name().equalsIgnoreCase(name));
-      return;
-    }
-    int index = index(number, name);
-    if (index >= 0) {
-      fields.remove(index);
-      headersChanged = true;
+      remove(named(name));
+    } else {
+      find(number, name)
+          .ifPresent(
+              slot -> {
+                slot.sameName.remove(slot);
+                headersChanged |= fields.remove(slot);
+              });
     }
   }
 
-  private int index(int number, String name) {
-    int step = number < 0 ? -1 : 1;
-    int left = Math.abs(number);
-    for (int i = number < 0 ? fields.size() - 1 : 0; i >= 0 && i < fields.size(); i += step) {
-      if (fields.get(i).name().equalsIgnoreCase(name) && --left == 0) {
-        return i;
-      }
+  /** Removes the fields of a part of a list in {@link #byName}, and empties this part. */
+  private void remove(List<Slot> slots) {
+    if (!slots.isEmpty()) {
+      headersChanged |= fields.removeAll(new HashSet<>(slots));
+      slots.clear();
     }
-    return -1;
+  }
+
+  private Optional<Slot> find(int number, String name) {
+    List<Slot> sameName = named(name);
+    int place = number < 0 ? sameName.size() + number : number - 1;
+    return place >= 0 && place < sameName.size()
+        ? Optional.of(sameName.get(place))
+        : Optional.empty();
   }
 
   /** Replaces the sender, written as a path with or without brackets. */
@@ -188,7 +228,7 @@ final class MessageEdits {
     sender.ifPresent(message::setSender);
     applyRecipients();
     if (headersChanged) {
-      message.headers().replace(fields);
+      message.headers().replace(fields.stream().map(slot -> slot.field).toList());
     }
     if (body.isPresent()) {
       body.get().close();
