@@ -12,6 +12,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.function.Predicate;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -43,12 +44,20 @@ record ReturnPath(MessageId message, int seq, int lastDay) {
     return parts.matches() ? verify(parts, key) : Optional.empty();
   }
 
-  /**
-   * Returns the return path that a match contains; empty if it is forged.
-   *
-   * @param parts match of {@link #PATTERN}
-   */
-  static Optional<ReturnPath> verify(Matcher parts, byte[] key) {
+  /** Returns the first genuine return path in a text in lower case that the filter accepts. */
+  static Optional<ReturnPath> find(String text, byte[] key, Predicate<ReturnPath> filter) {
+    Matcher parts = PATTERN.matcher(text);
+    while (parts.find()) {
+      Optional<ReturnPath> path = verify(parts, key).filter(filter);
+      if (path.isPresent()) {
+        return path;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the return path that a match of {@link #PATTERN} contains; empty if it is forged. */
+  private static Optional<ReturnPath> verify(Matcher parts, byte[] key) {
     String signed = parts.group().substring(0, parts.start(4) - 1 - parts.start());
     return MessageDigest.isEqual(HexFormat.of().parseHex(parts.group(4)), mac(signed, key))
         ? Optional.of(

@@ -1,6 +1,5 @@
 package io.mailraft.node.report;
 
-import com.google.re2j.Matcher;
 import io.mailraft.config.ClusterDocumentSettings;
 import io.mailraft.config.ReportSettings;
 import io.mailraft.delivery.Claim;
@@ -163,16 +162,7 @@ public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
    * @param text in lower case
    */
   Optional<ReturnPath> find(String text) {
-    Optional<byte[]> verifying = key;
-    Matcher matcher = ReturnPath.PATTERN.matcher(text);
-    while (verifying.isPresent() && matcher.find()) {
-      Optional<ReturnPath> path =
-          ReturnPath.verify(matcher, verifying.get()).filter(found -> !isExpired(found));
-      if (path.isPresent()) {
-        return path;
-      }
-    }
-    return Optional.empty();
+    return key.flatMap(verifying -> ReturnPath.find(text, verifying, found -> !isExpired(found)));
   }
 
   @Override

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** An entry of {@link ForeignParsers}: how a parser is called, and which inputs strain it. */
@@ -118,7 +119,7 @@ final class ForeignParser {
   boolean accepts(byte[] input) throws Exception {
     try {
       Object result = call.parse(input);
-      return !Optional.empty().equals(result) && !Boolean.FALSE.equals(result);
+      return !Optional.empty().equals(result) && !Objects.equals(result, false);
     } catch (Exception e) {
       if (refusals.stream().anyMatch(refusal -> refusal.isInstance(e))) {
         return false;

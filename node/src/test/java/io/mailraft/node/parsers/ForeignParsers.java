@@ -239,6 +239,10 @@ final class ForeignParsers {
             .example(ReportParsers.signedReturnPath())
             .special("-0", "bounce-…")
             .shapes("«bounce-»"),
+        ofText("return-path-in-text", ReportParsers::returnPathInText)
+            .example("Return-Path: <" + ReportParsers.signedReturnPath() + "@example.com>")
+            .special("-0 ", "bounce-…")
+            .shapes("«bounce-»", "«bounce-0123456789abcdef00-1-1-0123456789abcdef0123 »"),
         ofText("srs-address", SrsParsers::address)
             .covers("SrsAddress")
             .example("SRS0=abcd=AA=example.com=a")

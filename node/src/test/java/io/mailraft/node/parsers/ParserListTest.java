@@ -39,6 +39,10 @@ class ParserListTest {
           "ClusterAccount WebhookPositions EndedRow NotificationTable TimelineTable",
           "records that StateMachineFuzzTest covers",
           "AutomaticActionState NodeDrains Suspension QuotaCounter MemberList",
+          "stored messages, in which they only look for the empty line",
+          "OriginalMessage StoredHeader",
+          "values of a query, which QueryParameters limits to 1,000 characters",
+          "SearchParameters CursorCipher",
           "none; others parse for them",
           "Scanner RspamdScanner MessageOrderEndpoints");
 

@@ -19,6 +19,11 @@ public final class ReportParsers {
     return ReturnPath.verify(localPart, KEY);
   }
 
+  /** Searches a text for a valid return path, as for a complaint. */
+  public static boolean returnPathInText(String text) {
+    return ReturnPath.find(text, KEY, _ -> true).isPresent();
+  }
+
   public static String signedReturnPath() {
     return new ReturnPath(new MessageId(1, 0), 1, 1).sign(KEY);
   }
