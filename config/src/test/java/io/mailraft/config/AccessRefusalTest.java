@@ -54,7 +54,7 @@ final class AccessRefusalTest {
                 + " NAME\" creates one"),
         Arguments.of(
             "smtp: {auth: {demanded: true}}",
-            "f:1: smtp.auth.demanded: unknown key; known here: required, allowPlaintext"),
+            "f:1: smtp.auth.demanded: unknown key; known here: required, allowPlaintext, anyDomain"),
         Arguments.of(
             "access: {usersFile: u}\nsmtp: {listen: \"0.0.0.0:587\"}",
             "f:2: smtp.listen: 0.0.0.0:587 requires passwords, which need TLS beyond loopback; set tls with certificate and key, or auth: { allowPlaintext: true }"),

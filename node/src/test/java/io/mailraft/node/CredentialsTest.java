@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class CredentialsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Pattern ADMIN_PATH = Pattern.compile("\"(/v1/admin/[a-z/-]+)\"");
   private static final String TOKEN = "T0KEN";
   private static final String PASSWORD = "correct horse";
 
@@ -164,7 +165,7 @@ final class CredentialsTest {
 
       // Each GET call without a variable in its path, so that future calls are covered.
       List<String> paths =
-          Pattern.compile("\"(/v1/admin/[a-z/-]+)\"")
+          ADMIN_PATH
               .matcher(call(node, "helper", "GET", "/v1/openapi.json"))
               .results()
               .map(found -> found.group(1))

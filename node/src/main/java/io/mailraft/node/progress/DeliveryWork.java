@@ -148,7 +148,7 @@ public final class DeliveryWork implements ContentWork, AutoCloseable {
   public <T, E extends Exception> T attemptHooks(Claim claim, Computation<T, E> call)
       throws E, IncidentException, InterruptedException {
     if (claim.incidents().isBlamed()) {
-      Thread.sleep(BLAMED_DELAY);
+      Thread.sleep(BLAMED_DELAY); // The other recipients can be on other nodes.
     }
     return perform(claim, Step.ATTEMPT_HOOKS, call);
   }

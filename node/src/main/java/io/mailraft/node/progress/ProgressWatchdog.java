@@ -158,7 +158,7 @@ public final class ProgressWatchdog implements AutoCloseable {
   private void run() {
     try {
       while (stalledChecks < STALLED_CHECKS_MAX) {
-        Thread.sleep(CHECK_INTERVAL);
+        Thread.sleep(CHECK_INTERVAL); // A lack of progress can only be polled.
         check();
       }
       onFatalError.accept(
