@@ -10,6 +10,8 @@ import { Cluster, ReasonButton, Text, Time, html, number, useRole, words } from 
 const PHASES = {
   "retry time": ["Waits for its next attempt", "retry", "move"],
   held: ["Held by an operator", "release"],
+  poison: ["Held because nodes crashed or stalled during its attempts", "release"],
+  suspect: ["Is attempted again after a node has crashed or stalled"],
   suspended: ["Delivery is suspended", "resume"],
   "zone unserved": ["No node can deliver mail of this zone", "move", "nodes"],
   "zone unknown": ["The zone does not exist", "move", "document"],
@@ -37,7 +39,8 @@ const mainReason = (reasons) => reasons.find((reason) => reason.phase !== "claim
 /** @param alone whether the panel is about the only waiting delivery of the message */
 export function WaitingPanel({ id, delivery, alone, onDone }) {
   const reason = mainReason(delivery.reasons);
-  const [title, ...remedies] = PHASES[reason.phase] ?? [SENDING];
+  const isPoison = delivery.reasons.some((each) => each.phase === "poison");
+  const [title, ...remedies] = PHASES[isPoison ? "poison" : reason.phase] ?? [SENDING];
   const others = delivery.reasons.filter((other) => other !== reason);
   return html`
     <section class="waiting" aria-labelledby="waiting">
