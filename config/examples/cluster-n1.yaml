@@ -26,7 +26,7 @@ smtp:
 http:
   listen: "192.0.2.11:8080"
   allow: [192.0.2.0/24]         # clients that may connect, and read health and metrics
-  anonymous: [send, read]       # their rights without an account; by default, only clients on loopback have any
+  # anonymous: [send, read]     # their rights without an account; by default, only clients on loopback have any
 
 zones:                          # first version of the cluster document
   default: { connections: 50 }

@@ -15,9 +15,9 @@ smtp:
   listen: "0.0.0.0:2525"
   allow: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
   auth: { required: true, allowPlaintext: true }
+# Without "allow", /metrics needs an account on this port.
 http:
   listen: "0.0.0.0:8080"
-  allow: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
   auth: { required: true, allowPlaintext: true }
 metrics:
   listen: "0.0.0.0:9464"

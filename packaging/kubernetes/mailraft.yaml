@@ -20,9 +20,9 @@ smtp:
   # Networks of pods and machines. network-policy.yaml limits them to pods with the label mailraft-client.
   allow: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
   auth: { required: true, allowPlaintext: true }
+# Without "allow", /metrics needs an account on this port.
 http:
   listen: "0.0.0.0:8080"
-  allow: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
   auth: { required: true, allowPlaintext: true }
 # For the probes and for Prometheus, without an account. Add the network of the machines if it is another one.
 metrics:
