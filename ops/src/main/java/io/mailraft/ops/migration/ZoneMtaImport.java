@@ -12,6 +12,8 @@ import java.util.Set;
 
 /** Import of the settings of ZoneMTA. */
 public final class ZoneMtaImport {
+  private static final Set<String> LOOPBACK = Set.of("127.0.0.1", "::1", "localhost");
+
   /** Keys that a cluster does not need. */
   private static final Set<String> NOT_NEEDED =
       Set.of(
@@ -123,6 +125,9 @@ public final class ZoneMtaImport {
                         keys.text("api", "host").orElse("127.0.0.1") + ":" + port,
                         "http",
                         "listen"));
+    if (keys.text("api", "host").filter(host -> !LOOPBACK.contains(host)).isPresent()) {
+      result.task("Clients of the API on other machines need an account, or http.anonymous.");
+    }
     for (String key : List.of("hostname", "user", "pass")) {
       var _ = keys.text("api", key);
     }

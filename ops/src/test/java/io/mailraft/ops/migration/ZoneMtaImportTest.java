@@ -127,6 +127,14 @@ final class ZoneMtaImportTest {
   }
 
   @Test
+  void an_api_beyond_loopback_gets_a_task_for_its_clients() throws Exception {
+    write("default.json", "{\"api\": {\"host\": \"127.0.0.1\", \"port\": 12080}}");
+    assertThat(ZoneMtaImport.read(directory).tasks()).noneMatch(task -> task.contains("anonymous"));
+    write("default.json", "{\"api\": {\"host\": \"0.0.0.0\", \"port\": 12080}}");
+    assertThat(ZoneMtaImport.read(directory).tasks()).anyMatch(task -> task.contains("anonymous"));
+  }
+
+  @Test
   void json_is_read_and_errors_name_file_and_line() throws Exception {
     write("default.json", "{\"zones\": {\"default\": {\"connections\": 7}}}");
     assertThat(ZoneMtaImport.read(directory).clusterYaml()).contains("connections: 7");
