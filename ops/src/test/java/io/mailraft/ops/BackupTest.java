@@ -23,6 +23,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Backup of a cluster, and restore into a new one. */
 @Tag("slow")
 class BackupTest {
+  private static final Pattern LINK_TOKEN = Pattern.compile("#login=(\\S+)");
   private static final int MESSAGES = 8;
 
   private final DeliveryLedger ledger = new DeliveryLedger();
@@ -174,7 +177,8 @@ class BackupTest {
       run(node, 0, "dkim", "generate", "example.com", "--selector", "s1");
       run(node, 0, "suspend", "--zone", "default", "--reason", "maintenance");
       run(node, 0, "account", "add", "shop", "--generate");
-      run(node, 0, "account", "login");
+      beginSession(node);
+      run(node, 0, "account", "login"); // This link stays unused.
       for (int number = 0; number < MESSAGES; number++) {
         submit(node, TestMessage.of(1, number, number == 0 ? 2_000_000 : 1000, 4));
       }
@@ -205,7 +209,7 @@ class BackupTest {
     // The names of these namespaces are in the module of the nodes.
     assertThat(Files.readString(backup, ISO_8859_1))
         .contains("suppression", "accounts", "dkim-keys")
-        .doesNotContain("secrets-keys", "helo-names", "console-logins");
+        .doesNotContain("secrets-keys", "helo-names", "console-logins", "console-sessions");
 
     try (LocalCluster cluster = start()) {
       NodeProcess node = cluster.node("n1");
@@ -238,6 +242,15 @@ class BackupTest {
       ledger.awaitAllArrived(ClusterRun.TIMEOUT);
       cluster.awaitDrained(ClusterRun.TIMEOUT);
       assertThat(ledger.report().clean()).as("%s", ledger.report()).isTrue();
+    }
+  }
+
+  private void beginSession(NodeProcess node) throws Exception {
+    Matcher token = LINK_TOKEN.matcher(run(node, 0, "account", "login"));
+    assertThat(token.find()).isTrue();
+    try (HttpCalls http = new HttpCalls(node)) {
+      byte[] body = ("{\"token\": \"" + token.group(1) + "\"}").getBytes(ISO_8859_1);
+      assertThat(http.post("/v1/session", HttpCalls.JSON, body).status()).isBetween(200, 204);
     }
   }
 }

@@ -18,6 +18,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.Upload;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.testkit.cluster.Await;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,6 +87,14 @@ class WhyRpcTest {
     queue.start();
     queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     assertThat(queue.documents().await(1, TIMEOUT)).isTrue();
+    Await.until(
+        TIMEOUT,
+        "an assignment with the zone",
+        () ->
+            queue
+                .assignment()
+                .filter(now -> now.settings().zones().containsKey("default"))
+                .isPresent());
   }
 
   @AfterAll
