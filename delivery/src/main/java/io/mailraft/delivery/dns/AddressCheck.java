@@ -70,6 +70,6 @@ public final class AddressCheck {
       return Optional.empty();
     }
     int start = atEnd ? 12 : 2;
-    return Optional.of(Addresses.of(Arrays.copyOfRange(address.getAddress(), start, start + 4)));
+    return Optional.of(DnsAddresses.of(Arrays.copyOfRange(address.getAddress(), start, start + 4)));
   }
 }

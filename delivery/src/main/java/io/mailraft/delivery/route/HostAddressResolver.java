@@ -4,7 +4,7 @@ import io.mailraft.config.ZonePool;
 import io.mailraft.delivery.ClusterListeners;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.dns.AddressCheck;
-import io.mailraft.delivery.dns.Addresses;
+import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -95,7 +95,7 @@ public final class HostAddressResolver {
     return six.thenCombine(
         four,
         (aaaa, a) -> {
-          List<InetAddress> found = order(Addresses.in(aaaa), Addresses.in(a), ipv6);
+          List<InetAddress> found = order(DnsAddresses.in(aaaa), DnsAddresses.in(a), ipv6);
           if (!found.isEmpty()) {
             return usable(host, site, reaches, found, canonical(host, a, aaaa), signed(a, aaaa));
           }

@@ -4,7 +4,7 @@ import io.mailraft.config.AsciiCase;
 import io.mailraft.config.ZoneConfig;
 import io.mailraft.config.ZoneSecurity;
 import io.mailraft.delivery.SmtpReply;
-import io.mailraft.delivery.dns.Addresses;
+import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.DomainCertificates;
 import io.mailraft.delivery.tls.DomainTls;
@@ -280,7 +280,7 @@ public final class MxResolver {
 
   private static Optional<InetAddress> literal(String text) {
     byte[] bytes = NetUtil.createByteArrayFromIpAddressString(text);
-    return bytes == null ? Optional.empty() : Optional.of(Addresses.of(bytes));
+    return bytes == null ? Optional.empty() : Optional.of(DnsAddresses.of(bytes));
   }
 
   private static CompletableFuture<Route> refused(int code, String enhanced, String text) {

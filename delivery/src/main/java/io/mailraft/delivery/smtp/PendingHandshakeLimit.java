@@ -2,7 +2,7 @@ package io.mailraft.delivery.smtp;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.delivery.dns.Addresses;
+import io.mailraft.delivery.dns.DnsAddresses;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;
@@ -67,6 +67,6 @@ public final class PendingHandshakeLimit {
     if (bytes.length > IPV6_NETWORK_BYTES) {
       Arrays.fill(bytes, IPV6_NETWORK_BYTES, bytes.length, (byte) 0);
     }
-    return Addresses.of(bytes);
+    return DnsAddresses.of(bytes);
   }
 }

@@ -1,7 +1,7 @@
 package io.mailraft.delivery.tls;
 
 import io.mailraft.delivery.dns.AddressCheck;
-import io.mailraft.delivery.dns.Addresses;
+import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -142,7 +142,7 @@ final class StsPolicyFetcher implements AutoCloseable {
     for (Future<DnsResolver.Answer> lookup :
         List.of(dns.lookup(host, Type.A), dns.lookup(host, Type.AAAA))) {
       int countMax = allowed.size() + ADDRESSES_MAX;
-      for (InetAddress address : Addresses.in(lookup.get())) {
+      for (InetAddress address : DnsAddresses.in(lookup.get())) {
         Optional<String> refusal = check.refusal(address);
         if (refusal.isPresent()) {
           problem = "host " + host + " [" + address.getHostAddress() + "] " + refusal.get();

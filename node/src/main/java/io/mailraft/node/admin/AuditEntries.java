@@ -8,6 +8,7 @@ import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.KeyValueStore.Change;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.shard.StoredTexts;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,11 +72,11 @@ public final class AuditEntries implements AuditLog {
             .setAddress(
                 caller.adminPort() ? "admin port of " + node : caller.address().getHostAddress())
             .setAction(change.action())
-            .setTarget(shortened(change.target(), TARGET_CHARS_MAX))
-            .setSettings(shortened(change.settings(), TEXT_CHARS_MAX))
-            .setReason(shortened(change.reason(), TEXT_CHARS_MAX))
-            .setDetail(shortened(json(change.detail()), DETAIL_CHARS_MAX))
-            .setError(shortened(call.error().orElse(""), TEXT_CHARS_MAX))
+            .setTarget(StoredTexts.shortened(change.target(), TARGET_CHARS_MAX))
+            .setSettings(StoredTexts.shortened(change.settings(), TEXT_CHARS_MAX))
+            .setReason(StoredTexts.shortened(change.reason(), TEXT_CHARS_MAX))
+            .setDetail(StoredTexts.shortened(json(change.detail()), DETAIL_CHARS_MAX))
+            .setError(StoredTexts.shortened(call.error().orElse(""), TEXT_CHARS_MAX))
             .build());
   }
 
@@ -244,9 +245,5 @@ public final class AuditEntries implements AuditLog {
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalArgumentException("request without a JSON form", e);
     }
-  }
-
-  private static String shortened(String text, int max) {
-    return text.length() <= max ? text : text.substring(0, max - 1) + "…";
   }
 }

@@ -3,13 +3,13 @@ package io.mailraft.node.auth;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import io.mailraft.config.ListenerCertificate;
+import io.mailraft.queue.raft.Signatures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
@@ -103,22 +103,9 @@ public final class TlsIdentity {
 
   private static boolean isKeyPair(PrivateKey key, X509Certificate certificate)
       throws GeneralSecurityException {
-    String algorithm =
-        switch (key.getAlgorithm()) {
-          case "RSA" -> "SHA256withRSA";
-          case "EC" -> "SHA256withECDSA";
-          default -> key.getAlgorithm();
-        };
-    if (!key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())) {
-      return false;
-    }
-    Signature signature = Signature.getInstance(algorithm);
-    signature.initSign(key);
-    signature.update(TEST_DATA);
-    byte[] signed = signature.sign();
-    signature.initVerify(certificate.getPublicKey());
-    signature.update(TEST_DATA);
-    return signature.verify(signed);
+    return key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())
+        && Signatures.isValid(
+            certificate.getPublicKey(), TEST_DATA, Signatures.sign(key, TEST_DATA));
   }
 
   /**

@@ -4,7 +4,7 @@ import com.google.common.base.CharMatcher;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.WebhookConfig;
-import io.mailraft.delivery.dns.Addresses;
+import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -144,7 +144,7 @@ public final class EndpointAddresses {
     for (CompletableFuture<DnsResolver.Answer> lookup : lookups) {
       try {
         DnsResolver.Answer answer = lookup.get(timeoutMillis, TimeUnit.MILLISECONDS);
-        found.addAll(Addresses.in(answer));
+        found.addAll(DnsAddresses.in(answer));
         failed |= answer instanceof DnsResolver.Answer.Failed;
       } catch (ExecutionException | TimeoutException e) {
         throw new IOException("DNS lookup failed for " + host, e);

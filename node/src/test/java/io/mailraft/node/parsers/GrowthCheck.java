@@ -1,7 +1,6 @@
 package io.mailraft.node.parsers;
 
-import com.sun.management.ThreadMXBean;
-import java.lang.management.ManagementFactory;
+import io.mailraft.testkit.ThreadCost;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -31,8 +30,6 @@ final class GrowthCheck {
   private static final long LONG_RUN_NANOS = 300_000_000;
 
   private static final int LONG_RUNS_MAX = 3;
-
-  private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   private record Cost(long nanos, long bytes) {
     Cost min(Cost other) {
@@ -100,14 +97,10 @@ final class GrowthCheck {
   }
 
   private static Cost measure(ForeignParser parser, byte[] input) throws Exception {
-    long bytes = THREADS.getCurrentThreadAllocatedBytes();
-    long nanos = THREADS.getCurrentThreadCpuTime();
-    if (bytes < 0 || nanos < 0) {
+    if (Thread.currentThread().isVirtual()) {
       throw new AssertionError("this thread is not measured; use a platform thread");
     }
-    parser.accepts(input);
-    return new Cost(
-        THREADS.getCurrentThreadCpuTime() - nanos,
-        THREADS.getCurrentThreadAllocatedBytes() - bytes);
+    ThreadCost cost = ThreadCost.of(() -> parser.accepts(input));
+    return new Cost(cost.cpuTime().toNanos(), cost.allocatedBytes());
   }
 }

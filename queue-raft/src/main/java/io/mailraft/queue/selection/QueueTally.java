@@ -4,6 +4,7 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
+import io.mailraft.queue.shard.StoredTexts;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -73,13 +74,9 @@ public final class QueueTally {
         refusals.put(
             delivery.getCategory(),
             before == null
-                ? new Refusals(1, cut(delivery.getReply()))
+                ? new Refusals(1, StoredTexts.shortened(delivery.getReply(), REPLY_CHARS_MAX))
                 : new Refusals(before.count() + 1, before.reply()));
       }
-    }
-
-    private static String cut(String reply) {
-      return reply.length() <= REPLY_CHARS_MAX ? reply : reply.substring(0, REPLY_CHARS_MAX);
     }
 
     private void addAll(Group other) {

@@ -195,11 +195,10 @@ final class UnattemptedExpiryTask {
         + limit
         + "): "
         + cause
-        + overdue.lastReply().map(reply -> "; last reply: " + cut(reply)).orElse("");
-  }
-
-  private static String cut(String reply) {
-    return reply.length() <= REPLY_CHARS_MAX ? reply : reply.substring(0, REPLY_CHARS_MAX) + "...";
+        + overdue
+            .lastReply()
+            .map(reply -> "; last reply: " + StoredTexts.shortened(reply, REPLY_CHARS_MAX))
+            .orElse("");
   }
 
   /** Logs that a delivery has expired without an attempt, unless the record had no effect. */

@@ -9,8 +9,8 @@ import org.xbill.DNS.ARecord;
 import org.xbill.DNS.Record;
 
 /** IP addresses from bytes and DNS records. An IPv4-mapped address becomes its IPv4 address. */
-public final class Addresses {
-  private Addresses() {}
+public final class DnsAddresses {
+  private DnsAddresses() {}
 
   /** Returns the address of 4 or 16 bytes. */
   public static InetAddress of(byte[] bytes) {
