@@ -16,15 +16,22 @@ final class ConvertedBody implements OpenContent {
   private final SevenBitConverter converter;
   private final ContentWork work;
   private final Claim claim;
+  private final LargeHeaderPermit permit;
   private byte[] chunk = new byte[0];
   private int offset;
   private boolean ended;
 
-  ConvertedBody(OpenContent body, SevenBitConverter converter, ContentWork work, Claim claim) {
+  ConvertedBody(
+      OpenContent body,
+      SevenBitConverter converter,
+      ContentWork work,
+      Claim claim,
+      LargeHeaderPermit permit) {
     this.body = body;
     this.converter = converter;
     this.work = work;
     this.claim = claim;
+    this.permit = permit;
   }
 
   @Override
@@ -35,6 +42,7 @@ final class ConvertedBody implements OpenContent {
         chunk = body.next();
         offset = 0;
       }
+      permit.acquireFor(converter.partHeaderBytes());
       ended = work.run(claim, "conversion", () -> convertSlice(out));
     }
     return out.toByteArray();

@@ -95,14 +95,29 @@ public final class SigningContentConverter implements ContentConverter {
   @Override
   public Converted convert(MessageContentReader contents, Claim claim, boolean eightBitMime)
       throws IOException {
+    LargeHeaderPermit permit = new LargeHeaderPermit();
+    try {
+      return convert(contents, claim, eightBitMime, permit);
+    } catch (IOException | RuntimeException e) {
+      permit.release();
+      throw e;
+    }
+  }
+
+  private Converted convert(
+      MessageContentReader contents, Claim claim, boolean eightBitMime, LargeHeaderPermit permit)
+      throws IOException {
     BodyProperties known = claim.message().body();
-    BodyProperties body = known.hash().isEmpty() ? scan(contents, claim.messageId()) : known;
-    StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()));
+    BodyProperties body =
+        known.hash().isEmpty() ? scan(contents, claim.messageId(), permit) : known;
+    StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()), permit);
     try {
       Plan plan =
           work.run(
-              claim, "processing of the header", () -> plan(claim, body, stored, eightBitMime));
-      return sign(plan, contents, claim);
+              claim,
+              "processing of the header",
+              () -> plan(claim, body, stored, eightBitMime, permit));
+      return sign(plan, contents, claim, permit);
     } catch (IOException | RuntimeException e) {
       stored.close();
       throw e;
@@ -112,7 +127,12 @@ public final class SigningContentConverter implements ContentConverter {
   /** Form of a message with its body and its keys. */
   private record Plan(Form form, OpenContent body, SigningKeySelector.Selection selection) {}
 
-  private Plan plan(Claim claim, BodyProperties body, StoredMessage stored, boolean eightBitMime)
+  private Plan plan(
+      Claim claim,
+      BodyProperties body,
+      StoredMessage stored,
+      boolean eightBitMime,
+      LargeHeaderPermit permit)
       throws IOException {
     String id = claim.messageId();
     HeaderFields original = HeaderFields.parse(withAdded(claim, stored.header()));
@@ -129,7 +149,8 @@ public final class SigningContentConverter implements ContentConverter {
     BodyLimits limits = new BodyLimits(eightBitMime, isForeign);
     ByteArrayOutputStream header = new ByteArrayOutputStream(stored.header().length + 128);
     ConvertedBody convertedBody =
-        new ConvertedBody(stored, SevenBitConverter.begin(original, limits, header), work, claim);
+        new ConvertedBody(
+            stored, SevenBitConverter.begin(original, limits, header), work, claim, permit);
     Form form =
         new Form(id, HeaderFields.parse(header.toByteArray()), body.hash(), Optional.of(limits));
     return new Plan(form, convertedBody, selector.select(claim));
@@ -146,9 +167,10 @@ public final class SigningContentConverter implements ContentConverter {
   }
 
   /** Examines a body that was stored by an older version. */
-  private static BodyProperties scan(MessageContentReader contents, String id) throws IOException {
+  private static BodyProperties scan(
+      MessageContentReader contents, String id, LargeHeaderPermit permit) throws IOException {
     BodyScanner scanner = new BodyScanner();
-    try (StoredMessage stored = StoredMessage.open(contents.open(id))) {
+    try (StoredMessage stored = StoredMessage.open(contents.open(id), permit)) {
       for (byte[] chunk = stored.next(); chunk.length > 0; chunk = stored.next()) {
         scanner.update(chunk, 0, chunk.length);
       }
@@ -156,7 +178,9 @@ public final class SigningContentConverter implements ContentConverter {
     return scanner.finish();
   }
 
-  private Converted sign(Plan plan, MessageContentReader contents, Claim claim) throws IOException {
+  private Converted sign(
+      Plan plan, MessageContentReader contents, Claim claim, LargeHeaderPermit permit)
+      throws IOException {
     Form form = plan.form();
     SigningKeySelector.Selection selection = plan.selection();
     List<SigningKey> keys = selection.keys();
@@ -168,7 +192,7 @@ public final class SigningContentConverter implements ContentConverter {
             : signatures.get(
                 form.cacheKey() + claim.message().addedHeader(),
                 keys,
-                () -> signatureFields(form, keys, contents, claim));
+                () -> signatureFields(form, keys, contents, claim, permit));
     (keys.isEmpty() ? unsigned : signed).increment();
     String signature =
         keys.isEmpty()
@@ -177,16 +201,21 @@ public final class SigningContentConverter implements ContentConverter {
                 .map(key -> key.domain() + " (" + key.selector() + ")")
                 .collect(Collectors.joining(", "));
     return new Converted(
-        new AssembledMessage(fields, form.header().section(), plan.body()), signature);
+        permit.releasedBy(new AssembledMessage(fields, form.header().section(), plan.body())),
+        signature);
   }
 
   private byte[] signatureFields(
-      Form form, List<SigningKey> keys, MessageContentReader contents, Claim claim)
+      Form form,
+      List<SigningKey> keys,
+      MessageContentReader contents,
+      Claim claim,
+      LargeHeaderPermit permit)
       throws IOException {
     String hash =
         form.conversion().isEmpty()
             ? form.bodyHash()
-            : convertedHash(claim, form.conversion().get(), contents);
+            : convertedHash(claim, form.conversion().get(), contents, permit);
     return work.run(claim, "signing", () -> signatureFields(form, hash, keys));
   }
 
@@ -198,10 +227,11 @@ public final class SigningContentConverter implements ContentConverter {
     }
   }
 
-  private String convertedHash(Claim claim, BodyLimits limits, MessageContentReader contents)
+  private String convertedHash(
+      Claim claim, BodyLimits limits, MessageContentReader contents, LargeHeaderPermit permit)
       throws IOException {
     BodyScanner scanner = new BodyScanner();
-    try (StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()))) {
+    try (StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()), permit)) {
       SevenBitConverter converter =
           work.run(
               claim,
@@ -209,7 +239,7 @@ public final class SigningContentConverter implements ContentConverter {
               () ->
                   SevenBitConverter.begin(
                       HeaderFields.parse(stored.header()), limits, new ByteArrayOutputStream()));
-      ConvertedBody body = new ConvertedBody(stored, converter, work, claim);
+      ConvertedBody body = new ConvertedBody(stored, converter, work, claim, permit);
       for (byte[] chunk = body.next(); chunk.length > 0; chunk = body.next()) {
         scanner.update(chunk, 0, chunk.length);
       }

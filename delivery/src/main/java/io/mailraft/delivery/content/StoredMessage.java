@@ -23,11 +23,13 @@ final class StoredMessage implements OpenContent {
    * Reads the header section.
    *
    * @param content content as stored; closed by this message, or if an exception is thrown
+   * @param permit acquired if the section is large; the caller releases it
    */
-  static StoredMessage open(OpenContent content) throws IOException {
+  static StoredMessage open(OpenContent content, LargeHeaderPermit permit) throws IOException {
     try {
       byte[] read = content.next();
       int end = headerEnd(read, 0);
+      permit.acquireFor(end < 0 ? read.length : end);
       if (end < 0) {
         // Most sections are in the first chunk.
         ByteArrayOutputStream joined = new ByteArrayOutputStream(2 * read.length);
@@ -37,6 +39,7 @@ final class StoredMessage implements OpenContent {
           joined.writeBytes(next);
           read = joined.toByteArray();
           end = headerEnd(read, searched);
+          permit.acquireFor(end < 0 ? read.length : end);
           if (end >= 0) {
             break;
           }

@@ -103,6 +103,11 @@ public final class SevenBitConverter {
     }
   }
 
+  /** Returns the size of the header section of a part that is being read; 0 outside of one. */
+  public int partHeaderBytes() {
+    return header.map(ByteArrayOutputStream::size).orElse(0);
+  }
+
   /** Ends the message. */
   public void end(ByteArrayOutputStream out) throws UnsendableContentException {
     if (filled > 0) {

@@ -8,6 +8,7 @@ import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.UnsendableContentException;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
@@ -53,6 +54,10 @@ final class ContentPrefetcher {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition room = lock.newCondition();
   private final ArrayDeque<Piece> pieces = new ArrayDeque<>(CHUNKS_AHEAD_MAX + 1);
+
+  /** Used only by the event loop. */
+  private Optional<ContentMemory.Reservation> memory = Optional.empty();
+
   private String signature = "";
   private boolean awaited;
   private boolean cancelled;
@@ -76,9 +81,13 @@ final class ContentPrefetcher {
     this.onReady = onReady;
   }
 
-  /** Starts reading. */
+  /** Starts reading as soon as there is memory for it. {@link #cancel} releases the memory. */
   void start() {
-    Thread.ofVirtual().name("content-" + claim.messageId()).start(this::run);
+    memory =
+        Optional.of(
+            ContentMemory.SHARED.reserve(
+                claim.message().bodyBytes(),
+                () -> Thread.ofVirtual().name("content-" + claim.messageId()).start(this::run)));
   }
 
   /** Returns the next piece. Called on the event loop. */
@@ -110,8 +119,9 @@ final class ContentPrefetcher {
     }
   }
 
-  /** Stops reading. */
+  /** Stops reading. Called on the event loop. */
   void cancel() {
+    memory.ifPresent(ContentMemory.Reservation::release);
     lock.lock();
     try {
       cancelled = true;

@@ -30,6 +30,9 @@ final class ContentWriter {
 
   private static final long LEASE_CHECK_MILLIS = 100;
 
+  private static final ContentPrefetcher.Piece.Chunk NO_CHUNK =
+      new ContentPrefetcher.Piece.Chunk(new byte[0], false);
+
   /** Callbacks of the transaction. */
   interface Owner {
 
@@ -65,8 +68,7 @@ final class ContentWriter {
   private final DotStuffer stuffer = new DotStuffer();
   private State state = State.CONTENT;
   private boolean begun;
-  private ContentPrefetcher.Piece.Chunk chunk =
-      new ContentPrefetcher.Piece.Chunk(new byte[0], false);
+  private ContentPrefetcher.Piece.Chunk chunk = NO_CHUNK;
   private int chunkOffset;
   private boolean awaitsBody;
 
@@ -137,6 +139,10 @@ final class ContentWriter {
       return true;
     }
     stuffer.end(slice);
+    // The host can take minutes for its reply, and other transactions may wait for the memory.
+    chunk = NO_CHUNK;
+    chunkOffset = 0;
+    feed.cancel();
     if (begun) {
       channel.flush();
     }

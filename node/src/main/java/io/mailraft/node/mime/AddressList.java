@@ -18,6 +18,9 @@ import java.util.stream.Collectors;
 public final class AddressList {
   private static final int COMMENT_DEPTH_MAX = 16;
 
+  /** Limit of the words of one address with its name. A word needs 70 times its size as objects. */
+  private static final int WORDS_MAX = 1_000;
+
   private static final Pattern ADDRESS = Pattern.compile("[^@\"]+@[^@\"]+");
 
   private final String path;
@@ -132,6 +135,9 @@ public final class AddressList {
   private List<NamedAddress> item(boolean inGroup) throws JsonInputException {
     Item item = new Item();
     while (position < text.length()) {
+      if (item.words.size() > WORDS_MAX) {
+        throw invalid("an address has more than " + WORDS_MAX + " words");
+      }
       char c = text.charAt(position);
       switch (c) {
         case ' ', '\t' -> {

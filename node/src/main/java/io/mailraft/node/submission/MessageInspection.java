@@ -9,6 +9,7 @@ import io.mailraft.node.mime.ParsedHeaders;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.QueueException.Reason;
+import io.mailraft.router.MessageRouter;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import java.io.IOException;
@@ -62,6 +63,8 @@ final class MessageInspection implements AutoCloseable {
 
     String sender = decision.sender().orElse(mail.sender());
     RoutingInput input = decision.submission(routed, sender, client.origin(), client.trusted());
+    // Once for all recipients, because it reads the header section.
+    MessageRouter router = context.zones().route(input);
     HookMessage inspected =
         hooks.headers(
             new HookMessage(
@@ -71,7 +74,7 @@ final class MessageInspection implements AutoCloseable {
                 mail.recipients(),
                 context.limits().maxRecipients() + HookMessage.ADDED_RECIPIENTS_MAX,
                 headers.fields(),
-                domain -> context.zones().route(input).decide(domain).zone(),
+                domain -> router.decide(domain).zone(),
                 decision));
     readers = hooks.contentReaders(inspected);
     message = Optional.of(inspected);

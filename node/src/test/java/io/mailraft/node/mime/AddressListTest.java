@@ -24,6 +24,13 @@ class AddressListTest {
     return format.toString();
   }
 
+  @Test
+  void i13_the_words_of_an_address_are_limited() throws JsonInputException {
+    assertThat(format("a ".repeat(400) + "<a@example.com>")).endsWith("a<a@example.com>");
+    assertThatThrownBy(() -> format("a ".repeat(500_000) + "<a@example.com>"))
+        .hasMessageContaining("more than 1000 words");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '~',

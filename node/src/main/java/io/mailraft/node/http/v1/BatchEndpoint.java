@@ -153,8 +153,16 @@ public final class BatchEndpoint implements BlockingCalls.Call {
   private void checkAll(List<BatchReader.Item> items, SpoolFile text, ApiClient client)
       throws IOException {
     for (BatchReader.Item item : items) {
+      try {
+        memoryLimit.acquireMessage(item.range().length());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted while checking a batch", e);
+      }
       try (HeapReservation heap = heap()) {
         submitter.check(open(text, item.range()), client, heap);
+      } finally {
+        memoryLimit.releaseMessage(item.range().length());
       }
     }
   }
@@ -182,12 +190,13 @@ public final class BatchEndpoint implements BlockingCalls.Call {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("batch-", 0).factory())) {
       for (int i = 0; i < items.size(); i++) {
         int index = i;
+        BatchReader.Item item = items.get(index);
+        int bytes = item.range().length() + batch.templateBytes();
+        // Before the thread starts, because a waiting thread for each message would fill the heap.
+        memoryLimit.acquireMessage(bytes);
         running.add(
             threads.submit(
                 () -> {
-                  BatchReader.Item item = items.get(index);
-                  int bytes = item.range().length() + batch.templateBytes();
-                  memoryLimit.acquireMessage(bytes);
                   try {
                     submit(item, index, batch);
                   } finally {

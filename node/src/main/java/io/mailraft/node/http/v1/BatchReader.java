@@ -30,9 +30,16 @@ final class BatchReader {
   /** Above the limit for a message, so that a message that is too deep fails alone. */
   private static final int DEPTH_MAX = 100;
 
+  /** Limit of a name or number, which the parser reads into memory. It skips strings. */
+  private static final int TOKEN_CHARS_MAX = 64 << 10;
+
   private static final JsonFactory JSON =
       new JsonFactoryBuilder()
-          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(DEPTH_MAX)
+                  .maxStringLength(TOKEN_CHARS_MAX)
+                  .build())
           // Duplicate names are detected when a part is parsed. Detection here would keep all names
           // in memory at once. Jackson's tables of names would keep them after the batch, in every
           // reader.

@@ -27,7 +27,7 @@ final class FetchEndpoint implements BlockingCalls.Call {
     QueueBrowser browser = access.browser(exchange);
     OpenMessage message = MessageLookup.find(exchange, browser);
     boolean bodyOnly = exchange.query("body").filter("yes"::equalsIgnoreCase).isPresent();
-    long skip = bodyOnly ? StoredHeader.read(browser.content(message.id())).bytes() : 0;
+    long skip = bodyOnly ? StoredHeader.length(browser.content(message.id())) : 0;
     MessageContent content = browser.content(message.id());
     byte[] chunk = content.next();
     // After this line an error can only abort the response, which is then shorter than its

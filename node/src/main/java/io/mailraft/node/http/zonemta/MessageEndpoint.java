@@ -9,6 +9,8 @@ import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.mime.HeaderList;
+import io.mailraft.node.submission.HeapBudget;
+import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.queue.ListedDelivery;
 import io.mailraft.queue.MessageOwner;
 import io.mailraft.queue.OpenMessage;
@@ -23,16 +25,25 @@ import java.util.List;
 /** GET /message/{id}: details of a message and its open deliveries. */
 final class MessageEndpoint implements BlockingCalls.Call {
   private final QueueAccess access;
+  private final HeapBudget budget;
 
-  MessageEndpoint(QueueAccess access) {
+  MessageEndpoint(QueueAccess access, HeapBudget budget) {
     this.access = access;
+    this.budget = budget;
   }
 
   @Override
   public void serve(HttpCall exchange) throws IOException, QueueException {
     QueueBrowser browser = access.browser(exchange);
     OpenMessage message = MessageLookup.find(exchange, browser);
-    StoredHeader header = StoredHeader.read(browser.content(message.id()));
+    try (HeapReservation heap = budget.share(exchange.clientName())) {
+      respond(exchange, message, StoredHeader.read(browser.content(message.id()), heap), browser);
+    }
+  }
+
+  private static void respond(
+      HttpCall exchange, OpenMessage message, StoredHeader header, QueueBrowser browser)
+      throws IOException {
     exchange.jsonStream(
         json -> {
           json.writeStartObject();

@@ -38,7 +38,7 @@ public final class ZoneMtaApi {
     this.sendRaw = new SendRawEndpoint(context);
     this.counters = new CounterEndpoints(access, zones, context.clock());
     this.queued = new QueuedEndpoint(access, zones);
-    this.message = new MessageEndpoint(access);
+    this.message = new MessageEndpoint(access, context.heap());
     this.fetch = new FetchEndpoint(access);
     this.suppressions = new SuppressionListEndpoints(context, shared.spools(), suppressions);
     this.orders = new OrderEndpoints(access, context.trusted());

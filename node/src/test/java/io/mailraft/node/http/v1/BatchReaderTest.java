@@ -55,6 +55,20 @@ class BatchReaderTest {
         .hasMessageContaining("m\u00e9ssages: unknown field; a batch has");
   }
 
+  @Test
+  void i13_long_strings_are_skipped_and_long_numbers_are_not_read_to_their_end()
+      throws IOException {
+    String digits = "1".repeat(4 << 20);
+    assertThat(
+            read(("[{\"text\": \"" + digits + "\"}]").getBytes(StandardCharsets.UTF_8)).messages())
+        .hasSize(1);
+
+    ByteArrayInputStream number =
+        new ByteArrayInputStream(("[{\"a\": " + digits + "}]").getBytes(StandardCharsets.UTF_8));
+    assertThatThrownBy(() -> BatchReader.read(number)).isInstanceOf(JsonInputException.class);
+    assertThat(number.available()).isGreaterThan(3 << 20);
+  }
+
   /** Returns a batch of one message with long field names that no other batch has. */
   private static byte[] longNames(int batch) {
     StringBuilder text = new StringBuilder("{\"messages\": [{\"data\": {\"\":0");

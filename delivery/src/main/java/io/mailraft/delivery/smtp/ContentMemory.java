@@ -1,0 +1,93 @@
+package io.mailraft.delivery.smtp;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+
+/**
+ * Limit of the heap for the content that transactions read ahead (I9, I13). Large messages wait for
+ * memory in the order of their arrival, and small ones never wait. Thread-safe.
+ */
+final class ContentMemory {
+  /** Size up to which a message needs no more memory than the buffers of its connection. */
+  private static final int FREE_BYTES = 64 << 10;
+
+  /** The stored chunk, its part after the header section, and the assembled chunk. */
+  private static final int COPIES = 3;
+
+  /** Four chunks: one is sent, one waits, and two were read ahead. */
+  private static final int TRANSACTION_BYTES_MAX = 1 << 20;
+
+  private static final int HEAP_DIVISOR = 4;
+
+  /** The limit of this process. */
+  static final ContentMemory SHARED =
+      new ContentMemory(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+
+  /** The connections of the node limit the size. */
+  private final SequencedSet<Reservation> waiting = new LinkedHashSet<>();
+
+  private long freeBytes;
+
+  ContentMemory(long bytes) {
+    this.freeBytes = Math.max(bytes, TRANSACTION_BYTES_MAX);
+  }
+
+  /**
+   * Reserves the memory for one transaction. Does not block.
+   *
+   * @param onReserved called as soon as the memory is reserved, on any thread; must not block
+   */
+  Reservation reserve(long messageBytes, Runnable onReserved) {
+    if (messageBytes <= FREE_BYTES) {
+      onReserved.run();
+      return new Reservation(0, onReserved);
+    }
+    Reservation reservation =
+        new Reservation(Math.min(COPIES * messageBytes, TRANSACTION_BYTES_MAX), onReserved);
+    synchronized (this) {
+      waiting.add(reservation);
+    }
+    admitWaiting();
+    return reservation;
+  }
+
+  private void admitWaiting() {
+    List<Reservation> admitted = new ArrayList<>();
+    synchronized (this) {
+      while (!waiting.isEmpty() && waiting.getFirst().bytes <= freeBytes) {
+        Reservation next = waiting.removeFirst();
+        freeBytes -= next.bytes;
+        next.isHeld = true;
+        admitted.add(next);
+      }
+    }
+    admitted.forEach(reservation -> reservation.onReserved.run());
+  }
+
+  /** Memory of one transaction, or its place among those that wait. */
+  final class Reservation {
+    private final long bytes;
+    private final Runnable onReserved;
+    private boolean isHeld;
+
+    private Reservation(long bytes, Runnable onReserved) {
+      this.bytes = bytes;
+      this.onReserved = onReserved;
+    }
+
+    /** Releases the memory, or ends the wait. Further calls have no effect. */
+    void release() {
+      if (bytes == 0) {
+        return;
+      }
+      synchronized (ContentMemory.this) {
+        waiting.remove(this);
+        freeBytes += isHeld ? bytes : 0;
+        isHeld = false;
+      }
+      admitWaiting();
+    }
+  }
+}
