@@ -306,9 +306,9 @@ public final class ReceiverResolver {
   }
 
   /**
-   * Returns the name under which the refusals of a site are counted: the host pattern of the most
-   * specific {@code mx:} entry or profile, so that the hosts of a large receiver count together, or
-   * else the first host in alphabetical order.
+   * Returns the name under which the refusals of a site are counted: the host of the most specific
+   * {@code mx:} entry or profile, or else the first host in alphabetical order. Under a wildcard,
+   * the hosts of one domain count together.
    *
    * @param hosts hosts of the site, at least one
    */
@@ -318,8 +318,21 @@ public final class ReceiverResolver {
             .flatMap(some -> ReceiverTable.matching(some, hosts, true).stream())
             .map(rules -> rules.pattern().substring(Throttle.MX.length()))
             .findFirst()
+            .map(pattern -> narrowed(pattern, hosts))
             .orElseGet(() -> hosts.stream().min(Comparator.naturalOrder()).orElseThrow());
     return SitePattern.withPort(name, zone.port());
+  }
+
+  /**
+   * Narrows a wildcard to the domain of the first host under it. A provider can have the lines of
+   * its customers in a subdomain, and those must not speak for its MX hosts.
+   */
+  private static String narrowed(String pattern, List<String> hosts) {
+    return hosts.stream()
+        .filter(host -> pattern.startsWith("*.") && host.endsWith(pattern.substring(1)))
+        .findFirst()
+        .map(host -> "*" + host.substring(host.indexOf('.')))
+        .orElse(pattern);
   }
 
   /**

@@ -2,8 +2,8 @@
 # Do not change a released version: copy this file to the next version of the shipped rules (see
 # ShippedRules, which also needs rules-N.txt).
 #
-# The hosts of an entry count as one receiver in traffic shaping. Entries for receivers that publish no figures have only
-# the number of recipients that every server must accept.
+# Hosts of an entry in one domain count as one receiver in traffic shaping. Entries for receivers that publish no figures
+# have only the number of recipients that every server must accept.
 receivers:
   # Yahoo, AOL: "maximum of 20 messages per SMTP connection"; the host closes the connection after them.
   # https://help.yahoo.com/kb/SLN3433.html, 2026-12-23

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ReceiverProfilesTest {
   private static final List<String> YAHOO = List.of("mta5.am0.yahoodns.net");
@@ -48,6 +50,25 @@ final class ReceiverProfilesTest {
     assertThat(policy(document, COMCAST).limits())
         .extracting(Throttle::connections)
         .containsExactlyInAnyOrder(OptionalInt.empty(), OptionalInt.of(40));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "c-192-0-2-9.hsd1.ca.comcast.net, mx1.comcast.net, false",
+    "mx2.comcast.net, mx1.comcast.net, true",
+    "a-example.mail.protection.outlook.com, b-example.mail.protection.outlook.com, true",
+    "gmail-smtp-in.l.google.com, alt1.aspmx.l.google.com, true",
+    "a.example.net, b.example.net, false"
+  })
+  void a_host_under_a_wildcard_speaks_only_for_its_own_domain(
+      String refusing, String other, boolean speaks) throws Exception {
+    ClusterDocumentSettings settings = ClusterDocumentYaml.parse("zones: {}", "test");
+    ZoneConfig zone = settings.zones().values().iterator().next();
+    String site =
+        settings
+            .receivers(zone, ReceiverProfiles.of(1), ReceiverActions.NONE)
+            .siteName(List.of(refusing));
+    assertThat(SitePattern.matches(site, other)).isEqualTo(speaks);
   }
 
   @Test
