@@ -105,6 +105,25 @@ class OneRecipientTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "550 5.7.23 <{}>: Message rejected due to: " + A + " is permanently deferred",
+        "517 SPF fail ann@stranger.example: " + A + " is permanently deferred",
+        "550 Unusual rate from " + A + ". Please see http://www.openspf.net/Why"
+      })
+  void the_explanation_of_an_spf_record_does_not_choose_the_category(String reply)
+      throws Exception {
+    try (SmtpSink sink = refusing(reply);
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      assertThat(send(rig, "ada@to.example"))
+          .isInstanceOfSatisfying(
+              Outcome.Bounced.class,
+              bounced -> assertThat(bounced.category()).isEqualTo(ReplyCategory.AUTHENTICATION));
+      assertThat(send(rig, "good@to.example")).isInstanceOf(Outcome.Delivered.class);
+    }
+  }
+
   @Test
   void a_quoted_limit_does_not_become_the_limit_of_the_site() throws Exception {
     try (SmtpSink sink = refusing(UNVERIFIED + "host m.example said: 452 Too many recipients");
