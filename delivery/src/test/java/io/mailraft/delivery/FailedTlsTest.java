@@ -16,12 +16,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hosts that offer STARTTLS but fail in the handshake. */
 class FailedTlsTest {
@@ -118,6 +120,36 @@ class FailedTlsTest {
         assertThat(deliver(rig, attempts)).isInstanceOf(Outcome.Delivered.class);
       }
       assertThat(received).hasSize(3).allMatch(Received::secure);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_failure_under_the_name_of_a_stranger_does_not_concern_other_names_of_the_address(
+      boolean requiresTls) throws Exception {
+    // Like a host that refuses names in SNI that it does not know.
+    AtomicBoolean unknownName = new AtomicBoolean(true);
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.STARTTLS && unknownName.get()) {
+            return SinkAction.replyThenClose("220 2.0.0 Go ahead");
+          }
+          return requiresTls && refuses(point, SessionStage.MAIL)
+              ? SinkAction.reply(REQUIRED)
+              : SinkAction.PROCEED;
+        };
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = sink("127.0.0.1", 0, script);
+        Rig rig = Rig.byMx(sink.port(), dns.port()).start()) {
+      dns.mx("to.example", 10, "mx.stranger.example").address("mx.stranger.example", "127.0.0.1");
+      dns.mx("large.example", 10, "mx.large.example").address("mx.large.example", "127.0.0.1");
+      var _ = deliver(rig, 1);
+      var _ = deliver(rig, 2);
+      unknownName.set(false);
+      assertThat(rig.deliver(rig.message("ada@large.example")))
+          .singleElement()
+          .isInstanceOf(Outcome.Delivered.class);
+      assertThat(received.getLast().secure()).isTrue();
     }
   }
 

@@ -514,7 +514,12 @@ final class ZoneConnections {
         && !never
         && (history.isRequired(connection.remote())
             || (connection.tlsFailure().isPresent()
-                && history.failure(connection.remote(), connection.tlsPolicy().check()).isEmpty()));
+                && history
+                    .failure(
+                        connection.remote(),
+                        connection.route().hostName(),
+                        connection.tlsPolicy().check())
+                    .isEmpty()));
   }
 
   private boolean isWantedElsewhere(PooledConnection pooled) {

@@ -494,8 +494,9 @@ public final class ConnectionAttempt implements HostExchange {
           text(remote, hostName));
       nextAddress();
     } else if (policy.use() != TlsPolicy.Use.NEVER
-        && context.tlsHistory().failure(remote, policy.check()).isPresent()) {
-      onTlsFailure(remote, context.tlsHistory().failure(remote, policy.check()).orElseThrow());
+        && context.tlsHistory().failure(remote, hostName, policy.check()).isPresent()) {
+      onTlsFailure(
+          remote, context.tlsHistory().failure(remote, hostName, policy.check()).orElseThrow());
       nextAddress();
     } else if (tried++ < ADDRESSES_MAX) {
       connect(remote, Optional.empty());
@@ -519,7 +520,9 @@ public final class ConnectionAttempt implements HostExchange {
           false,
           text(remote, hostName));
     } else if (context.tlsHistory().isRequired(remote)) {
-      onHostFailed(remote, reason);
+      // Nor here, because TLS may work under another name of the address.
+      policyFailed = true;
+      recordReason(reason, false, text(remote, hostName));
     } else {
       recordReason(reason, false, text(remote, hostName));
       tlsFailures.add(new TlsFailure(remote, hostName, policy, reason));
@@ -670,7 +673,7 @@ public final class ConnectionAttempt implements HostExchange {
             entry.ifPresent(counted -> counted.end(true));
             context.failures().clear(source, remote);
             if (connection.encrypted()) {
-              context.tlsHistory().onSuccess(remote, connection.tlsPolicy().check());
+              context.tlsHistory().onSuccess(remote, name, connection.tlsPolicy().check());
             }
             listener.onConnected(connection);
           }
@@ -718,7 +721,7 @@ public final class ConnectionAttempt implements HostExchange {
             }
             SmtpReply reply =
                 SmtpReply.of(451, "4.7.5", "No TLS with " + text(remote, name) + ": " + reason);
-            context.tlsHistory().onFailure(remote, policy.check(), reply);
+            context.tlsHistory().onFailure(remote, name, policy.check(), reply);
             onTlsFailure(remote, reply);
             onceClosed(channel, ConnectionAttempt.this::nextAddress);
           }

@@ -17,8 +17,11 @@ public final class TlsHistory {
   private static final Duration SUPPORT_KEPT = Duration.ofHours(1);
   private static final int HOSTS_MAX = 10_000;
 
-  /** A host, and how its certificate was checked. */
-  private record Attempted(InetSocketAddress host, CertificateCheck check) {}
+  /**
+   * A host, and how its certificate was checked. Anybody can give an address a name, which the host
+   * may refuse in SNI, so a failure concerns only this name.
+   */
+  private record Attempted(InetSocketAddress host, String name, CertificateCheck check) {}
 
   private final Cache<Attempted, SmtpReply> failures = cache(FAILURE_KEPT);
   private final Cache<InetSocketAddress, Boolean> supporting = cache(SUPPORT_KEPT);
@@ -29,20 +32,20 @@ public final class TlsHistory {
   }
 
   /**
-   * Returns why TLS failed with the host in the last minute, under the same check; empty if it did
-   * not.
+   * Returns why TLS failed with the host in the last minute, under the same name and check; empty
+   * if it did not.
    */
-  public Optional<SmtpReply> failure(InetSocketAddress host, CertificateCheck check) {
-    return Optional.ofNullable(failures.getIfPresent(new Attempted(host, check)));
+  public Optional<SmtpReply> failure(InetSocketAddress host, String name, CertificateCheck check) {
+    return Optional.ofNullable(failures.getIfPresent(new Attempted(host, name, check)));
   }
 
-  void onFailure(InetSocketAddress host, CertificateCheck check, SmtpReply reason) {
-    failures.put(new Attempted(host, check), reason);
+  void onFailure(InetSocketAddress host, String name, CertificateCheck check, SmtpReply reason) {
+    failures.put(new Attempted(host, name, check), reason);
   }
 
-  void onSuccess(InetSocketAddress host, CertificateCheck check) {
+  void onSuccess(InetSocketAddress host, String name, CertificateCheck check) {
     supporting.put(host, true);
-    failures.invalidate(new Attempted(host, check));
+    failures.invalidate(new Attempted(host, name, check));
   }
 
   /** Records that the host rejects mail in clear text. */
