@@ -24,7 +24,8 @@
  * node that has all committed entries: also members with an empty log ({@code RaftPortFilter}), as
  * soon as they are reachable again ({@code PeerConnections}), and if requests of the last leader
  * never ended ({@code StuckFollowerWorkaround}). An entry is committed even if its acknowledgements
- * are lost with their connections ({@code PromptCommitAppender}).
+ * are lost with their connections ({@code PromptCommitAppender}). A follower acknowledges only
+ * entries on its disk, also if the leader repeats some ({@code OverlappingAppends}).
  *
  * <h2>Threads</h2>
  *

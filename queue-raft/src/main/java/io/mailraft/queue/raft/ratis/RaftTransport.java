@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
@@ -38,6 +39,11 @@ public final class RaftTransport implements RpcType {
   public RpcFactory newFactory(Parameters parameters) {
     LogAppenders appenders = parameters.get(LogAppenders.PARAMETER, LogAppenders.class);
     return new GrpcFactory(parameters) {
+      @Override
+      public GrpcServices newRaftServerRpc(RaftServer server) {
+        return super.newRaftServerRpc(OverlappingAppends.delayedBy(server));
+      }
+
       @Override
       public LogAppender newLogAppender(
           RaftServer.Division server, LeaderState state, FollowerInfo follower) {
