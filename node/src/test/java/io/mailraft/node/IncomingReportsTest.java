@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.grpc.GrpcClients;
+import io.mailraft.api.admin.GetKeyRotationRequest;
 import io.mailraft.api.admin.KeysGrpc;
+import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
@@ -33,9 +36,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Bounces and complaints that reach a node by SMTP after the message was delivered. */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class IncomingReportsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
@@ -96,6 +103,12 @@ class IncomingReportsTest {
                 sink.port()));
     dataDirectory = directory.resolve("data");
     admin = "http://127.0.0.1:" + ports.get(3);
+    startNode();
+  }
+
+  private void startNode() throws Exception {
+    Path directory = dataDirectory.getParent();
+    Path file = directory.resolve("mailraft.yaml");
     LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
     node =
         new Node(
@@ -365,12 +378,14 @@ class IncomingReportsTest {
         .contains("550 5.1.1 No such return path");
   }
 
-  private void setSecret(String name, String value) throws IOException {
+  private <T> T adminStub(Class<T> type) throws IOException {
     String token = Files.readString(dataDirectory.resolve("admin.token")).strip();
+    return GrpcClients.builder(admin).setHeader("authorization", "Bearer " + token).build(type);
+  }
+
+  private void setSecret(String name, String value) throws IOException {
     var _ =
-        GrpcClients.builder(admin)
-            .setHeader("authorization", "Bearer " + token)
-            .build(KeysGrpc.KeysBlockingStub.class)
+        adminStub(KeysGrpc.KeysBlockingStub.class)
             .setSecret(
                 SetSecretRequest.newBuilder()
                     .setName(name)
@@ -410,6 +425,43 @@ class IncomingReportsTest {
         .contains("Subject: Undelivered Mail Returned to Sender");
     assertThat(report("reply", "postmaster@srs.example.com")).startsWith("250 ");
     assertThat(report("reply", "bob@srs.example.com")).contains("550");
+  }
+
+  /** Last, because another test needs a node without the key of SRS. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void return_paths_and_srs_addresses_stay_valid_after_a_rotation_of_the_keys() throws Exception {
+    setSecret("srs", "tops3cr3t");
+    String id = deliver("gone@rotated.example");
+    post(
+        "/v1/messages",
+        "{\"from\":\"bob@elsewhere.example\",\"to\":[\"fwd@rotated.example\"],\"text\":\"x\"}");
+    Await.until(
+        TIMEOUT,
+        "the forwarded mail",
+        () ->
+            sent.stream()
+                .anyMatch(message -> message.recipients().contains("fwd@rotated.example")));
+    NodesGrpc.NodesBlockingStub nodes = adminStub(NodesGrpc.NodesBlockingStub.class);
+    var _ = nodes.rotateKeys(RotateKeysRequest.newBuilder().setAuthor("ada").build());
+    Await.until(
+        TIMEOUT,
+        "the end of the rotation",
+        () -> nodes.getKeyRotation(GetKeyRotationRequest.getDefaultInstance()).getComplete());
+    // The node must need neither its memory nor the old key.
+    node.close();
+    Path keyFile = dataDirectory.resolve("secrets.key");
+    List<String> keys = Files.readAllLines(keyFile);
+    assertThat(keys).hasSize(2);
+    Files.writeString(keyFile, keys.getFirst());
+    startNode();
+
+    assertThat(report("bounce", returnPath("gone@rotated.example"), "gone@rotated.example"))
+        .startsWith("250 ");
+    assertThat(get("/v1/messages/" + id + "/events")).contains("bounce-reported");
+    assertThat(returnPath("fwd@rotated.example")).startsWith("SRS0=");
+    assertThat(report("bounce", returnPath("fwd@rotated.example"))).startsWith("250 ");
+    awaitForwarded("bob@elsewhere.example");
   }
 
   private boolean responds(String method, String path, String text) {
