@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Comparison of the secrets keys of all nodes. Each node stores the fingerprints of its keys. A
  * node writes secrets only while all live nodes have the key that it encrypts with, because the
- * others could not read them.
+ * others could not read them. It must also have their keys, because its own can be a replaced one.
  */
 public final class SecretsKeyAgreement {
   private static final Logger LOG = LoggerFactory.getLogger(SecretsKeyAgreement.class);
@@ -97,7 +97,17 @@ public final class SecretsKeyAgreement {
         return Optional.of(
             "node " + other + " has not reported its secrets key yet; upgrade it, or try again");
       }
-      if (!keys.get().fingerprints().contains(key.fingerprint())) {
+      boolean hasOwnKey = keys.get().fingerprints().contains(key.fingerprint());
+      boolean isKnown = key.fingerprints().contains(keys.get().fingerprints().getFirst());
+      if (hasOwnKey != isKnown) {
+        // One of the files is from before a rotation, and its key can be in other hands.
+        String newer = isKnown ? node : other;
+        String older = isKnown ? other : node;
+        return Optional.of(
+            "node %s has a newer secrets key than node %s; copy the key file of %s to %s"
+                .formatted(newer, older, newer, older));
+      }
+      if (!hasOwnKey) {
         return Optional.of(
             ("node %s has the secrets key %s, and %s has %s in %s; copy the file from the node with which"
                     + " the first secret was stored to all others, and restart those")

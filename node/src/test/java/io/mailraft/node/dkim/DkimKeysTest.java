@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.DkimOrder;
 import io.mailraft.config.DnsConfig;
 import io.mailraft.config.HostPort;
+import io.mailraft.config.PrivateFiles;
 import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
@@ -348,6 +349,26 @@ class DkimKeysTest {
     assertThat(secrets.get("relay")).contains(new byte[] {1, 2});
     assertThat(secrets.remove("relay")).isTrue();
     assertThat(secrets.get("relay")).isEmpty();
+  }
+
+  @Test
+  void i12_a_node_with_a_key_file_from_before_a_rotation_stores_no_secrets(@TempDir Path other)
+      throws Exception {
+    Path file = other.resolve("secrets.key");
+    PrivateFiles.replace(
+        file,
+        "0123456789abcdef".repeat(4) + "\n" + Files.readString(directory.resolve("secrets.key")));
+    SecretsKeyAgreement rotated =
+        new SecretsKeyAgreement(
+            "n3", SecretsKey.open(file), false, queue::entries, () -> List.of("n1", "n3"));
+    assertThat(rotated.problem().orElseThrow()).contains("copy the key file of n3 to n1");
+    liveNodes = List.of("n1", "n3");
+    try {
+      assertThatThrownBy(() -> secrets.set("later", new byte[] {3}))
+          .hasMessageContaining("copy the key file of n3 to n1");
+    } finally {
+      liveNodes = List.of("n1");
+    }
   }
 
   @Test
