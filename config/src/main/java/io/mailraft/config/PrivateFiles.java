@@ -88,8 +88,13 @@ public final class PrivateFiles {
   private static Path writeBeside(Path file, String text) throws IOException {
     Path directory = createDirectories(directoryOf(file));
     Path temporary = Files.createTempFile(directory, ".new-", ".tmp", FILE_MODE);
-    // Before the file gets its name: a power cut must not leave an empty file in place of a key.
-    sync(Files.writeString(temporary, text, UTF_8));
+    try {
+      // Before the file gets its name: a power cut must not leave an empty file in place of a key.
+      sync(Files.writeString(temporary, text, UTF_8));
+    } catch (IOException e) {
+      Files.deleteIfExists(temporary);
+      throw e;
+    }
     return temporary;
   }
 

@@ -1,6 +1,7 @@
 package io.mailraft.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +30,14 @@ class PrivateFilesTest {
     PrivateFiles.replace(file, "three");
     assertThat(file).hasContent("three");
     assertThat(mode(file)).isEqualTo("rw-------");
+  }
+
+  @Test
+  void a_failed_write_leaves_no_temporary_file() {
+    // Text that cannot be encoded fails at the same step as a full disk.
+    assertThatIOException()
+        .isThrownBy(() -> PrivateFiles.replace(directory.resolve("key"), "\ud800"));
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
