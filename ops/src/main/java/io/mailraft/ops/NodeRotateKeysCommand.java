@@ -39,11 +39,12 @@ final class NodeRotateKeysCommand implements Callable<Integer> {
   private static final String STILL_KNOWN =
       """
       A disk with the old keys still has the following. Replace it if the disk is in other hands:
-        DKIM keys          mailraft dkim rotate DOMAIN; then remove the old DNS record
+        DKIM keys          remove waiting keys; mailraft dkim rotate DOMAIN; then remove the old DNS record
         stored secrets     passwords of relay hosts, secrets of webhooks and hooks, keys of SRS and of
                            return paths: mailraft secret list, mailraft secret set NAME
         password hashes    mailraft account set NAME; API keys cannot be guessed from their hashes
-        other data         queued mail, the cluster document, the private keys of the listeners""";
+        other data         queued mail, the cluster document, the private keys of the listeners, the
+                           passphrase of backups""";
 
   @Option(
       names = "--status",

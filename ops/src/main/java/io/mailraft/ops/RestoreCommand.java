@@ -49,7 +49,7 @@ final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--old-key",
       description =
-          "Accepts an unencrypted backup from before \"mailraft node rotate-keys\". Whoever has the old key could have changed it.")
+          "Accepts a backup from before \"mailraft node rotate-keys\". Whoever has the old key could have changed it.")
   private boolean oldKey;
 
   @Option(
@@ -107,9 +107,9 @@ final class RestoreCommand implements Callable<Integer> {
             .setEnd(BackupRecord.newBuilder().setEnd(backup.end()).build().toByteString())
             .setAuthor(CurrentUser.name())
             .setWithoutSecrets(withoutSecrets)
-            // The passphrase has authenticated an encrypted file.
-            .setOldKey(oldKey || backup.isEncrypted())
-            .setUnverified(unverified || backup.isEncrypted())
+            .setOldKey(oldKey)
+            // The passphrase is often on a node, so it is enough only if the key is lost.
+            .setUnverified(unverified || (withoutSecrets && backup.isEncrypted()))
             .build();
     var _ = client.backups(options.timeout(), stub -> stub.beginRestore(begin));
     backup.read(

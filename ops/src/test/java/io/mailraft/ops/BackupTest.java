@@ -114,6 +114,7 @@ class BackupTest {
   @Test
   void backups_from_before_and_after_a_rotation_are_restored() throws Exception {
     String older = directory.resolve("older.backup").toString();
+    String olderEncrypted = directory.resolve("older-encrypted.backup").toString();
     Path later = directory.resolve("later.backup");
     Path key = directory.resolve("secrets.key");
     String passphrase =
@@ -126,6 +127,7 @@ class BackupTest {
       run(node, 0, "suppression", "add", "ada@example.net", "--reason", "asked");
       run(node, 0, "dkim", "generate", "example.com", "--selector", "s1");
       run(node, 0, "backup", older);
+      run(node, 0, "backup", "--passphrase-file", passphrase, olderEncrypted);
       assertThat(run(node, 0, "node", "rotate-keys"))
           .contains("replaced on n1", "has no certificate");
       assertThat(run(node, 2, "backup", "--passphrase-file", brief, later.toString()))
@@ -151,7 +153,7 @@ class BackupTest {
       assertThat(run(node, 1, "restore", truncated.toString(), "--passphrase-file", passphrase))
           .contains("damaged");
       assertThat(run(node, 1, "restore", file, "--passphrase-file", passphrase))
-          .contains("secrets and DKIM keys");
+          .contains("nobody has changed the backup", "--without-secrets");
       run(node, 0, "restore", file, "--passphrase-file", passphrase, "--without-secrets");
       assertThat(run(node, 0, "suppression", "list")).contains("ada@example.net");
     }
@@ -159,6 +161,9 @@ class BackupTest {
       NodeProcess node = cluster.node("n1");
       useKey(cluster, key);
       assertThat(run(node, 1, "restore", older)).contains("was replaced since", "--old-key");
+      // A stolen machine can have the passphrase in addition to the old key.
+      assertThat(run(node, 1, "restore", olderEncrypted, "--passphrase-file", passphrase))
+          .contains("was replaced since", "--old-key");
       run(node, 0, "restore", older, "--old-key");
       assertThat(run(node, 0, "dkim", "list")).contains("example.com", "s1");
     }
