@@ -4,6 +4,7 @@ import de.siegmar.fastcsv.reader.CloseableIterator;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
+import de.siegmar.fastcsv.reader.CsvRecordHandler;
 import io.mailraft.api.admin.Suppression;
 import java.io.IOException;
 import java.io.Reader;
@@ -31,6 +32,12 @@ import java.util.TreeMap;
 public final class SuppressionCsvReader implements AutoCloseable {
   /** Limit of one field. A longer one has a quote without an end. */
   private static final int FIELD_CHARS_MAX = 64 << 10;
+
+  /** Limit of all fields of a record. */
+  private static final int RECORD_CHARS_MAX = 2 * FIELD_CHARS_MAX;
+
+  /** Length of all fields at which {@link #next} returns. */
+  private static final int BATCH_CHARS_MAX = 256 << 10;
 
   private static final Map<String, Column> NAMES =
       Map.of(
@@ -76,7 +83,12 @@ public final class SuppressionCsvReader implements AutoCloseable {
             .allowExtraFields(true)
             .allowMissingFields(true)
             .allowExtraCharsAfterClosingQuote(true)
-            .ofCsvRecord(in);
+            .build(
+                CsvRecordHandler.builder()
+                    .maxFieldSize(FIELD_CHARS_MAX)
+                    .maxRecordSize(RECORD_CHARS_MAX)
+                    .build(),
+                in);
     this.records = reader.iterator();
     this.defaults = defaults;
   }
@@ -84,17 +96,19 @@ public final class SuppressionCsvReader implements AutoCloseable {
   /**
    * Returns the next records; empty at the end of the input.
    *
-   * @param limit maximum number of records
+   * @param limit maximum number of records; there are fewer if they are long
    * @throws InvalidCsvException if the input is invalid as a whole; the message names the line
    * @throws IOException if the input cannot be read
    */
   public List<Line> next(int limit) throws IOException {
     List<Line> lines = new ArrayList<>();
+    int chars = 0;
     try {
-      while (lines.size() < limit && records.hasNext()) {
+      while (lines.size() < limit && chars < BATCH_CHARS_MAX && records.hasNext()) {
         CsvRecord record = records.next();
         if (!columns.isEmpty() || !readHeader(record)) {
           lines.add(line(record));
+          chars += record.getFields().stream().mapToInt(String::length).sum();
         }
       }
     } catch (UncheckedIOException e) {

@@ -13,6 +13,9 @@ import java.util.Optional;
 
 /** RPC that checks a sender domain. */
 final class CheckRpc {
+  /** Limit of the header section. Each of its lines costs several objects. */
+  private static final int HEADER_BYTES_MAX = 256 << 10;
+
   private final DomainCheck check;
 
   CheckRpc(DomainCheck check) {
@@ -22,7 +25,7 @@ final class CheckRpc {
   /**
    * Checks a domain.
    *
-   * @throws IllegalArgumentException if the name is not a domain
+   * @throws IllegalArgumentException if the name is not a domain, or the header is too large
    */
   CheckDomainResponse handle(CheckDomainRequest request) {
     String domain =
@@ -32,6 +35,11 @@ final class CheckRpc {
                 () ->
                     new IllegalArgumentException(
                         "'" + request.getDomain() + "' is not a domain such as example.com"));
+    if (request.getHeader().size() > HEADER_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          "header: %d bytes; expected at most %d"
+              .formatted(request.getHeader().size(), HEADER_BYTES_MAX));
+    }
     byte[] header = request.getHeader().toByteArray();
     List<Finding> findings =
         check.check(

@@ -90,9 +90,11 @@ public final class HttpApi implements AutoCloseable {
         new BlockingCalls(
             Math.clamp(heap / REQUEST_BYTES, CONCURRENT_MIN, CONCURRENT_MAX),
             context.stallTimeout(),
-            context.requestTimeout());
+            context.requestTimeout(),
+            budget);
     liveStreams =
-        new BlockingCalls(LIVE_STREAMS_MAX, context.stallTimeout(), context.requestTimeout());
+        new BlockingCalls(
+            LIVE_STREAMS_MAX, context.stallTimeout(), context.requestTimeout(), budget);
     SubmissionEndpoints shared =
         new SubmissionEndpoints(
             calls,

@@ -43,6 +43,15 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Maximum number of entries in one request or page. */
   public static final int PAGE_MAX = 10_000;
 
+  /** Entries that an export reads at a time. It holds them while it waits for its client. */
+  public static final int EXPORT_PAGE = 50;
+
+  /** Size of the keys and values at which a page ends. */
+  private static final int PAGE_BYTES_MAX = 2 << 20;
+
+  /** Entries of a page that are read at a time. */
+  private static final int READ_ENTRIES_MAX = 200;
+
   /** Account of entries that apply to all mail. */
   public static final String ALL_ACCOUNTS = "";
 
@@ -216,7 +225,8 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   /**
-   * Returns entries by account and address, including those that have ended.
+   * Returns entries by account and address, including those that have ended. A page of large
+   * entries ends before the limit.
    *
    * @param account only entries of this account; empty: all entries
    * @param after {@link Page#next} of the previous page; empty for the first page
@@ -224,10 +234,22 @@ public final class SuppressionList implements KeyValueTable.Listener {
    */
   public Page list(Optional<String> account, String after, int limit) {
     String prefix = account.map(name -> name + SEPARATOR).orElse("");
-    List<KeyValueTable.Row> rows = entries.get().list(NAMESPACE, prefix, after, limit);
-    return new Page(
-        rows.stream().map(SuppressionList::entry).toList(),
-        rows.size() < limit ? "" : rows.getLast().key());
+    List<SuppressionEntry> page = new ArrayList<>();
+    String last = after;
+    int bytes = 0;
+    while (page.size() < limit && bytes < PAGE_BYTES_MAX) {
+      int count = Math.min(READ_ENTRIES_MAX, limit - page.size());
+      List<KeyValueTable.Row> rows = entries.get().list(NAMESPACE, prefix, last, count);
+      for (KeyValueTable.Row row : rows) {
+        page.add(entry(row));
+        last = row.key();
+        bytes += last.length() + row.value().size();
+      }
+      if (rows.size() < count) {
+        return new Page(page, "");
+      }
+    }
+    return new Page(page, last);
   }
 
   /**

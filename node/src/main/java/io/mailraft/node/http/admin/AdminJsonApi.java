@@ -1,6 +1,7 @@
 package io.mailraft.node.http.admin;
 
 import com.google.common.base.Ascii;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -18,6 +19,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.mailraft.node.auth.Account;
 import io.mailraft.node.http.server.BlockingCalls;
+import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.v1.ProblemDetails;
 import io.mailraft.node.submission.HeapBudget;
 import io.mailraft.node.submission.HeapReservation;
@@ -173,19 +175,39 @@ public final class AdminJsonApi {
     var _ = context.log().whenComplete().thenRun(memory::close);
     HttpRequest limited = request.peekData(new JsonBodyLimit(memory));
     context.updateRequest(limited);
-    return service
-        .serve(context, limited)
-        .recover(
-            HttpStatusException.class,
-            e ->
-                !e.httpStatus().equals(HttpStatus.BAD_REQUEST)
-                    ? HttpResponse.ofFailure(e)
-                    : StatusProblem.respond(
-                        context,
-                        Status.Code.INVALID_ARGUMENT,
-                        "invalid request: "
-                            + Optional.ofNullable(e.getCause())
-                                .map(Throwable::getMessage)
-                                .orElse("")));
+    HttpResponse response =
+        service
+            .serve(context, limited)
+            .recover(
+                HttpStatusException.class,
+                e ->
+                    !e.httpStatus().equals(HttpStatus.BAD_REQUEST)
+                        ? HttpResponse.ofFailure(e)
+                        : StatusProblem.respond(
+                            context,
+                            Status.Code.INVALID_ARGUMENT,
+                            "invalid request: "
+                                + Optional.ofNullable(e.getCause())
+                                    .map(Throwable::getMessage)
+                                    .orElse("")));
+    return HttpResponse.of(
+        response
+            .aggregate(context.eventLoop())
+            .thenApply(complete -> reserved(account, context, complete)));
+  }
+
+  /** Reserves the memory of a response until the client has read it (I13). */
+  private HttpResponse reserved(
+      Account account, ServiceRequestContext context, AggregatedHttpResponse response) {
+    HeapReservation memory = heap.share(account.name());
+    int bytes = Math.max(0, response.content().length() - HttpCall.UNRESERVED_BYTES / 2);
+    if (memory.take(bytes) != HeapReservation.Result.TAKEN) {
+      return StatusProblem.respond(
+          context,
+          Status.Code.UNAVAILABLE,
+          "the call was made, but the node has no memory for its response now; try again later, or request less");
+    }
+    var _ = context.log().whenComplete().thenRun(memory::close);
+    return response.toHttpResponse();
   }
 }

@@ -120,6 +120,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
           Shared shared = new Shared(account.name(), account.rights(), call);
           Event event = exchange.inContext(() -> events.get(shared, this::event));
           if (!event.digest().equals(sent.put(call, event.digest()))) {
+            exchange.hold(event.text().size());
             event.text().writeTo(out);
             lastWrite = System.nanoTime();
           }

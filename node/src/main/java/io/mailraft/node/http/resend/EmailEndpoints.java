@@ -64,7 +64,8 @@ final class EmailEndpoints {
     MessageSummary message =
         history.message(id).orElseThrow(() -> QueueAccess.notFound(id.toString()));
     List<ListedDelivery> deliveries = history.deliveries(id, 1, MessageHistory.PAGE_MAX);
-    exchange.json(HttpStatus.OK, json -> write(json, message, deliveries));
+    exchange.hold(deliveries, listed -> listed.delivery().getSerializedSize());
+    exchange.jsonStream(json -> write(json, message, deliveries));
   }
 
   private static MessageId id(HttpCall exchange) throws ApiException {

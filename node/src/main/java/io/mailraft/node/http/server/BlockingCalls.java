@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.node.submission.HeapBudget;
 import io.mailraft.queue.QueueException;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,6 +21,7 @@ public final class BlockingCalls implements AutoCloseable {
   private final RequestLimiter reads;
   private final Duration stallTimeout;
   private final Duration bodyTimeout;
+  private final HeapBudget heap;
 
   /** Handler of one kind of request. */
   @FunctionalInterface
@@ -39,8 +41,11 @@ public final class BlockingCalls implements AutoCloseable {
    *     503, or 429 if their client already uses many of them
    * @param stallTimeout longest time without data from a client
    * @param bodyTimeout longest time for a complete body
+   * @param heap memory for the data that requests hold
    */
-  public BlockingCalls(int concurrentMax, Duration stallTimeout, Duration bodyTimeout) {
+  public BlockingCalls(
+      int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
+    this.heap = heap;
     this.uploads = new RequestLimiter(concurrentMax);
     this.reads = new RequestLimiter(concurrentMax);
     this.stallTimeout = stallTimeout;
@@ -59,7 +64,7 @@ public final class BlockingCalls implements AutoCloseable {
    */
   public HttpService service(Call call, ErrorFormat errors) {
     return (context, request) -> {
-      HttpCall exchange = new HttpCall(context, request, errors, stallTimeout, bodyTimeout);
+      HttpCall exchange = new HttpCall(context, request, errors, stallTimeout, bodyTimeout, heap);
       // A slow upload can occupy its permit for a long time. Separate limits keep other requests
       // possible.
       RequestLimiter limiter = context.method() == HttpMethod.POST ? uploads : reads;

@@ -16,6 +16,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.node.auth.Account;
 import io.mailraft.node.auth.ClientNetwork;
 import io.mailraft.node.auth.TlsIdentity;
+import io.mailraft.node.json.JsonInputException;
+import io.mailraft.node.submission.HeapBudget;
+import io.mailraft.node.submission.HeapReservation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,19 +32,29 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /** HTTP request and its response. Used by the one thread that serves the request. */
 public final class HttpCall {
   private static final JsonFactory JSON = new JsonFactory();
+
+  /** Heap that each request can hold without a reservation, because their number is limited. */
+  public static final int UNRESERVED_BYTES = 128 << 10;
+
+  /** Heap for the objects of a stored row, in addition to its texts. */
+  private static final int ROW_BYTES = 400;
 
   private final ServiceRequestContext context;
   private final HttpRequest request;
   private final ErrorFormat errors;
   private final Duration stallTimeout;
   private final Duration bodyTimeout;
+  private final HeapBudget budget;
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private Optional<RequestBodyStream> body = Optional.empty();
   private Optional<ResponseStream> stream = Optional.empty();
+  private Optional<HeapReservation> heap = Optional.empty();
+  private long heldBytes = UNRESERVED_BYTES;
 
   /** Writes a JSON document. */
   @FunctionalInterface
@@ -55,7 +68,9 @@ public final class HttpCall {
       HttpRequest request,
       ErrorFormat errors,
       Duration stallTimeout,
-      Duration bodyTimeout) {
+      Duration bodyTimeout,
+      HeapBudget budget) {
+    this.budget = budget;
     this.context = context;
     this.request = request;
     this.errors = errors;
@@ -168,6 +183,32 @@ public final class HttpCall {
     return bytes.toByteArray();
   }
 
+  /**
+   * Reserves heap for data that stays in memory while the request waits for its client (I13). The
+   * request keeps the largest amount until it ends, so a page can replace the previous one.
+   *
+   * @throws JsonInputException if the memory is not available
+   */
+  public void hold(long bytes) throws JsonInputException {
+    if (bytes > heldBytes) {
+      heap = heap.or(() -> Optional.of(budget.share(clientName())));
+      JsonInputException.take(heap.orElseThrow(), bytes - heldBytes, () -> "the requested data");
+      heldBytes = bytes;
+    }
+  }
+
+  /**
+   * Reserves heap for a page of stored rows, like {@link #hold(long)}.
+   *
+   * @param storedBytes returns the size of a row
+   */
+  public <T> void hold(List<T> rows, ToIntFunction<T> storedBytes) throws JsonInputException {
+    hold(
+        rows.stream()
+            .mapToLong(row -> ROW_BYTES + (long) Character.BYTES * storedBytes.applyAsInt(row))
+            .sum());
+  }
+
   /** Sends a JSON document of any size as a stream. */
   public void jsonStream(JsonBody content) throws IOException {
     OutputStream out = stream(MediaType.JSON_UTF_8, OptionalLong.empty());
@@ -217,6 +258,7 @@ public final class HttpCall {
 
   /** Ends the exchange: stops reading the body, and aborts an incomplete response. */
   void end() {
+    heap.ifPresent(HeapReservation::close);
     body.ifPresent(RequestBodyStream::close);
     // Has no effect if the response was closed.
     stream.ifPresent(started -> started.abort(new IOException("the response was not completed")));

@@ -44,6 +44,9 @@ final class SuppressionEndpoints {
   private static final int TEXT_CHARS_MAX = 1_000;
   private static final int BATCH = 5_000;
 
+  /** Heap for one batch of an import, in bytes. */
+  private static final int BATCH_HEAP_BYTES = 3 << 20;
+
   /** Number of invalid lines that the response to an import lists. */
   private static final int PROBLEMS_MAX = 100;
 
@@ -70,6 +73,7 @@ final class SuppressionEndpoints {
   }
 
   private void write(HttpCall exchange, SuppressionList.Page page) throws IOException {
+    exchange.hold(page.entries(), entry -> entry.toProto().getSerializedSize());
     exchange.jsonStream(
         json -> {
           json.writeStartObject();
@@ -239,7 +243,7 @@ final class SuppressionEndpoints {
       SuppressionCsvWriter csv = new SuppressionCsvWriter(out);
       String next = "";
       do {
-        SuppressionList.Page page = access.list().list(account, next, BATCH);
+        SuppressionList.Page page = access.list().list(account, next, SuppressionList.EXPORT_PAGE);
         for (SuppressionEntry entry : page.entries()) {
           csv.write(entry.toProto());
         }
@@ -296,6 +300,7 @@ final class SuppressionEndpoints {
             type.is(MediaType.CSV_UTF_8.withoutParameters())
                 || type.is(MediaType.PLAIN_TEXT_UTF_8.withoutParameters()),
         "Content-Type: text/csv or text/plain");
+    exchange.hold(BATCH_HEAP_BYTES);
     try (SuppressionCsvReader csv =
         new SuppressionCsvReader(
             new InputStreamReader(exchange.body(), StandardCharsets.UTF_8), defaults)) {

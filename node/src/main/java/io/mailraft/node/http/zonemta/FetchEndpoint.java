@@ -30,10 +30,12 @@ final class FetchEndpoint implements BlockingCalls.Call {
     long skip = bodyOnly ? StoredHeader.length(browser.content(message.id())) : 0;
     MessageContent content = browser.content(message.id());
     byte[] chunk = content.next();
+    exchange.hold(chunk.length);
     // After this line an error can only abort the response, which is then shorter than its
     // Content-Length.
     OutputStream out = exchange.stream(RFC822, OptionalLong.of(message.contentBytes() - skip));
     while (chunk.length > 0) {
+      exchange.hold(chunk.length);
       int from = (int) Math.min(skip, chunk.length);
       skip -= from;
       out.write(chunk, from, chunk.length - from);

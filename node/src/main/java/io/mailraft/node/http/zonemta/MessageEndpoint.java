@@ -24,6 +24,9 @@ import java.util.List;
 
 /** GET /message/{id}: details of a message and its open deliveries. */
 final class MessageEndpoint implements BlockingCalls.Call {
+  /** Usual deliveries of one page need no reservation of heap. */
+  private static final int DELIVERIES_PAGE = 100;
+
   private final QueueAccess access;
   private final HeapBudget budget;
 
@@ -48,10 +51,11 @@ final class MessageEndpoint implements BlockingCalls.Call {
         json -> {
           json.writeStartObject();
           json.writeObjectFieldStart("meta");
-          meta(json, message, header, browser);
+          meta(exchange, json, message, header, browser);
           json.writeEndObject();
           json.writeArrayFieldStart("messages");
           deliveries(
+              exchange,
               message,
               browser,
               listed -> {
@@ -65,7 +69,11 @@ final class MessageEndpoint implements BlockingCalls.Call {
   }
 
   private static void meta(
-      JsonGenerator json, OpenMessage message, StoredHeader header, QueueBrowser browser)
+      HttpCall exchange,
+      JsonGenerator json,
+      OpenMessage message,
+      StoredHeader header,
+      QueueBrowser browser)
       throws IOException {
     Envelope envelope = message.envelope();
     HeaderList lines = header.lines();
@@ -73,7 +81,8 @@ final class MessageEndpoint implements BlockingCalls.Call {
     json.writeStringField("interface", envelope.getListener());
     json.writeStringField("from", envelope.getSender());
     json.writeArrayFieldStart("to");
-    deliveries(message, browser, listed -> json.writeString(listed.delivery().getAddress()));
+    deliveries(
+        exchange, message, browser, listed -> json.writeString(listed.delivery().getAddress()));
     json.writeEndArray();
     json.writeStringField("origin", envelope.getOrigin());
     json.writeStringField("originhost", envelope.getOriginHost());
@@ -189,15 +198,17 @@ final class MessageEndpoint implements BlockingCalls.Call {
   }
 
   /** Visits all deliveries of a message, page by page, because a message can have many. */
-  private static void deliveries(OpenMessage message, QueueBrowser browser, DeliveryVisitor visitor)
+  private static void deliveries(
+      HttpCall exchange, OpenMessage message, QueueBrowser browser, DeliveryVisitor visitor)
       throws IOException {
     int next = 1;
     while (next > 0) {
-      List<ListedDelivery> page = browser.deliveries(message.id(), next, QueueBrowser.PAGE_MAX);
+      List<ListedDelivery> page = browser.deliveries(message.id(), next, DELIVERIES_PAGE);
+      exchange.hold(page, listed -> listed.delivery().getSerializedSize());
       for (ListedDelivery listed : page) {
         visitor.visit(listed);
       }
-      next = page.size() < QueueBrowser.PAGE_MAX ? 0 : page.getLast().seq() + 1;
+      next = page.size() < DELIVERIES_PAGE ? 0 : page.getLast().seq() + 1;
     }
   }
 }

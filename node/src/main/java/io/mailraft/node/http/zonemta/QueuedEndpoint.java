@@ -38,8 +38,8 @@ final class QueuedEndpoint implements BlockingCalls.Call {
         };
     String zone = zones.requireKnown(exchange.path("zone"));
     DeliveryPage page = page(exchange, state, zone);
-    exchange.json(
-        HttpStatus.OK,
+    exchange.hold(page.rows(), listed -> listed.delivery().getSerializedSize());
+    exchange.jsonStream(
         json -> {
           json.writeStartObject();
           json.writeArrayFieldStart("list");

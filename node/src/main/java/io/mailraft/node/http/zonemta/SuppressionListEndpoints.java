@@ -34,7 +34,6 @@ import java.util.Optional;
 final class SuppressionListEndpoints {
   private static final int BODY_BYTES_MAX = 16 << 10;
   private static final int TEXT_CHARS_MAX = 1_000;
-  private static final int PAGE = 5_000;
 
   private final HttpSubmissionContext context;
   private final Spool spools;
@@ -54,7 +53,8 @@ final class SuppressionListEndpoints {
           json.writeArrayFieldStart("suppressed");
           String next = "";
           do {
-            SuppressionList.Page page = access.list().list(account, next, PAGE);
+            SuppressionList.Page page =
+                access.list().list(account, next, SuppressionList.EXPORT_PAGE);
             for (SuppressionEntry entry : page.entries()) {
               json.writeStartObject();
               json.writeStringField("id", entry.address());

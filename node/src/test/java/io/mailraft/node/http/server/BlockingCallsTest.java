@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 import io.mailraft.node.auth.Account;
+import io.mailraft.node.submission.HeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -45,7 +46,7 @@ class BlockingCallsTest {
 
   @BeforeEach
   void start() {
-    BlockingCalls calls = new BlockingCalls(CONCURRENT_MAX, TIMEOUT, TIMEOUT);
+    BlockingCalls calls = new BlockingCalls(CONCURRENT_MAX, TIMEOUT, TIMEOUT, HeapBudget.ofHeap());
     Server server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))

@@ -30,7 +30,10 @@ public final class EventsApi implements AutoCloseable {
     this.shared = shared;
     this.streams =
         new BlockingCalls(
-            STREAMS_MAX, shared.context().stallTimeout(), shared.context().requestTimeout());
+            STREAMS_MAX,
+            shared.context().stallTimeout(),
+            shared.context().requestTimeout(),
+            shared.context().heap());
     EventJson events = new EventJson(cluster);
     this.messages = new MessageEndpoints(shared.access(), events);
     this.stream = new EventStreamEndpoint(shared.access(), events, STREAM_MAX);

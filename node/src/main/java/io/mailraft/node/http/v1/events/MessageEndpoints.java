@@ -23,6 +23,9 @@ import java.util.Optional;
 
 /** Calls GET /v1/messages, /v1/messages/{id} and /v1/messages/{id}/events. */
 final class MessageEndpoints {
+  /** Usual deliveries of one page need no reservation of heap. */
+  private static final int DELIVERIES_PAGE = 100;
+
   private final QueueAccess access;
   private final EventJson events;
 
@@ -40,7 +43,7 @@ final class MessageEndpoints {
           json.writeStartObject();
           writeMessage(json, message, history.deliveries(message.id(), 1, 1));
           json.writeArrayFieldStart("deliveries");
-          deliveries(json, message, history);
+          deliveries(exchange, json, message, history);
           json.writeEndArray();
           json.writeEndObject();
         });
@@ -51,6 +54,8 @@ final class MessageEndpoints {
     MessageHistory history = access.history(exchange);
     MessageSummary message = find(exchange, history);
     EventPage page = page(message, parameters, history);
+    exchange.hold(
+        page.events(), event -> event.what().getSerializedSize() + event.recipient().length());
     exchange.jsonStream(
         json -> {
           json.writeStartObject();
@@ -84,6 +89,13 @@ final class MessageEndpoints {
         access
             .history(exchange)
             .search(parameters.query(), parameters.cursor(access.cursors()), parameters.limit());
+    exchange.hold(
+        page.messages(),
+        match ->
+            match.message().envelope().getSerializedSize()
+                + match.deliveries().stream()
+                    .mapToInt(listed -> listed.delivery().getSerializedSize())
+                    .sum());
     exchange.jsonStream(
         json -> {
           json.writeStartObject();
@@ -151,15 +163,17 @@ final class MessageEndpoints {
   }
 
   /** Writes all deliveries, page by page, because a message can have many. */
-  private static void deliveries(JsonGenerator json, MessageSummary message, MessageHistory history)
+  private static void deliveries(
+      HttpCall exchange, JsonGenerator json, MessageSummary message, MessageHistory history)
       throws IOException {
     int next = 1;
     while (next > 0) {
-      List<ListedDelivery> page = history.deliveries(message.id(), next, MessageHistory.PAGE_MAX);
+      List<ListedDelivery> page = history.deliveries(message.id(), next, DELIVERIES_PAGE);
+      exchange.hold(page, listed -> listed.delivery().getSerializedSize());
       for (ListedDelivery listed : page) {
         delivery(json, listed);
       }
-      next = page.size() < MessageHistory.PAGE_MAX ? 0 : page.getLast().seq() + 1;
+      next = page.size() < DELIVERIES_PAGE ? 0 : page.getLast().seq() + 1;
     }
   }
 

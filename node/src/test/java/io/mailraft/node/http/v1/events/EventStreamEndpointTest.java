@@ -11,6 +11,7 @@ import io.mailraft.node.admin.LoneQueue;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.submission.CursorCipher;
 import io.mailraft.node.http.submission.QueueAccess;
+import io.mailraft.node.submission.HeapBudget;
 import io.mailraft.queue.Queue;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -61,7 +62,7 @@ class EventStreamEndpointTest {
     QueueAccess access = new QueueAccess(queue, ConfigLoader.defaults().http(), false);
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
-    try (BlockingCalls calls = new BlockingCalls(4, TIMEOUT, TIMEOUT);
+    try (BlockingCalls calls = new BlockingCalls(4, TIMEOUT, TIMEOUT, HeapBudget.ofHeap());
         Server server =
             Server.builder()
                 .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
