@@ -131,6 +131,16 @@ public record ClusterDocumentSettings(
     return receivers.throttles();
   }
 
+  /** Returns whether mail of a sender domain is forwarded mail in a zone (SRS). */
+  public boolean forwards(String senderDomain, String zone) {
+    ZoneConfig named = zones.get(zone);
+    return named != null
+        && rewriting
+            .srs()
+            .filter(srs -> srs.includes(named) && !srs.isOwn(senderDomain))
+            .isPresent();
+  }
+
   /** Returns the resolver of the settings for receivers in a zone. */
   public ReceiverResolver receivers(ZoneConfig zone) {
     return receivers(zone, ReceiverTable.NONE, ReceiverActions.NONE);

@@ -18,9 +18,11 @@ public record SigningPermission(
   /** Keys that may sign. Each value includes those before it. */
   public enum Scope {
     NEVER,
+    /** Keys that are not aligned with the domain, because the message is forwarded mail. */
+    FORWARDED,
     /** Keys that hooks select, and the provider's key if it is not aligned with the domain. */
     OTHER_DOMAINS,
-    /** Keys of the domain, except for forwarded mail. */
+    /** Keys of the domain, unless a later zone or document makes it forwarded mail. */
     UNLESS_FORWARDED,
     /** Keys of the domain also for forwarded mail, because the account names the domain. */
     ALWAYS

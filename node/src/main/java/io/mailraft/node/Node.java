@@ -185,6 +185,7 @@ final class Node implements AutoCloseable {
   private final AutomaticSuppression automaticSuppression;
   private final SignedReturnPaths returnPaths;
   private final SrsSenders forwardedSenders;
+  private final AuditEntries audit;
   private final WebhookSenders webhooks;
   private final WebhookControl webhookControl;
   private final QuotaMonitor quotaMonitor;
@@ -396,6 +397,7 @@ final class Node implements AutoCloseable {
             forwardedSenders,
             order -> providedKeys().store(order),
             metrics);
+    this.audit = new AuditEntries(queue::entries, InstantSource.system(), config.node().id());
     this.api =
         new HttpApi(
             config,
@@ -410,7 +412,8 @@ final class Node implements AutoCloseable {
             access,
             domainCheck,
             suppressionList,
-            reports);
+            reports,
+            audit::add);
     SessionLimit sessions =
         SessionLimit.ofHeap(
             Stream.concat(config.smtp().stream(), config.reportListener().stream())
@@ -610,8 +613,6 @@ final class Node implements AutoCloseable {
     joins.renewCertificate();
     access.start();
     clusterLog.start();
-    AuditEntries audit =
-        new AuditEntries(queue::entries, InstantSource.system(), config.node().id());
     AdminServices adminServices =
         new AdminServices(
             List.of(
@@ -650,7 +651,7 @@ final class Node implements AutoCloseable {
             metrics,
             health(),
             access.security(config.http().tls()),
-            routes -> registerCalls(routes, adminServices, audit));
+            routes -> registerCalls(routes, adminServices));
     http = Optional.of(httpServers);
     if (config.metrics().isPresent()) {
       httpServers.openMetrics(config.metrics().get());
@@ -731,8 +732,7 @@ final class Node implements AutoCloseable {
     };
   }
 
-  private void registerCalls(
-      ServerBuilder server, AdminServices adminServices, AuditEntries audit) {
+  private void registerCalls(ServerBuilder server, AdminServices adminServices) {
     api.register(server, adminServices.forAccounts());
     new SessionCalls(
             access.authenticator().sessions(),

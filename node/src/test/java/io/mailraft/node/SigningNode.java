@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** Node with DKIM keys, accounts and all kinds of listeners, and a sink for its mail. */
@@ -110,8 +111,9 @@ final class SigningNode implements AutoCloseable {
                 zones:
                   default: { host: 127.0.0.1, port: %d }
                   returned: { host: 127.0.0.1, port: %d, recipientDomains: [returned.example] }
+                  plain: { host: 127.0.0.1, port: %d }
                 """
-                    .formatted(data, sink.port(), sink.port())
+                    .formatted(data, sink.port(), sink.port(), sink.port())
                 + settings);
     LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
     node =
@@ -248,6 +250,13 @@ final class SigningNode implements AutoCloseable {
   Received arrived(String mark) throws Exception {
     Await.until(TIMEOUT, "a message with " + mark, () -> find(mark).isPresent());
     return find(mark).orElseThrow();
+  }
+
+  /** Waits for the first message to a recipient. */
+  Received arrivedAt(String recipient) throws Exception {
+    Predicate<Received> matches = message -> message.recipients().contains(recipient);
+    Await.until(TIMEOUT, "a message to " + recipient, () -> received.stream().anyMatch(matches));
+    return received.stream().filter(matches).findFirst().orElseThrow();
   }
 
   private Optional<Received> find(String mark) {

@@ -59,7 +59,14 @@ class SigningTest {
               srs:
                 domain: srs.example.com
                 secret: srs
+                zones: [default, returned]
                 ownDomains: [example.com, "*.example.com", shop.example, free.example]
+              addresses:
+                - { match: "*@alias.shop.example", replace: "*@example.com" }
+              headers:
+                - { senderDomains: rule.shop.example, set: { From: boss@example.com } }
+              copies:
+                - { to: archive@example.net, senderDomains: copied.shop.example }
             hooks:
               scripts:
                 edit:
@@ -164,6 +171,53 @@ class SigningTest {
       assertThat(node.signers(reply)).as(from).isEmpty();
       node.awaitTimeline(reply, "unsigned: forwarded mail (SRS) is not signed for its From domain");
     }
+  }
+
+  @Test
+  void i12_forwarded_mail_is_not_signed_after_a_move_to_a_zone_without_srs() throws Exception {
+    String pause = "{'zone': 'returned', 'order': '%s', 'reason': 'test'}";
+    String suspensions = "/v1/admin/suspensions";
+    assertThat(node.http("auditor", suspensions, pause.formatted("ZONE_SUSPEND")).statusCode())
+        .isEqualTo(200);
+    try {
+      Reply forwarded = node.send(OPEN, "", STRANGER, "moved@returned.example", BOSS);
+      String move =
+          "{'action': 'move', 'zone': 'plain', 'selection': {'zones': ['returned']}, 'reason': 'test', 'run': true}";
+      assertThat(node.http("auditor", "/v1/admin/orders", move).body()).contains("\"id\"");
+      assertThat(node.arrived(id(forwarded)).mailFrom()).isEqualTo(STRANGER);
+      assertThat(node.signers(forwarded)).containsExactly(PROVIDER);
+    } finally {
+      node.http("auditor", suspensions, pause.formatted("ZONE_RESUME"));
+    }
+  }
+
+  @Test
+  void i12_rules_and_blind_copies_give_no_signature_of_another_domain() throws Exception {
+    for (String from : List.of("boss@alias.shop.example", "a@rule.shop.example")) {
+      Reply reply = send("shop", "a@shop.example", "From: " + from);
+      assertThat(new String(node.arrived(id(reply)).content(), UTF_8))
+          .contains("From: boss@example.com");
+      assertThat(node.signers(reply)).as(from).containsExactly(PROVIDER);
+    }
+    Reply copied =
+        node.send(OPEN, "", STRANGER, "unknown@example.net", "From: a@copied.shop.example");
+    assertThat(node.signers(node.arrivedAt("archive@example.net")))
+        .as("%s", copied)
+        .containsExactly(PROVIDER);
+  }
+
+  @Test
+  void suppressions_for_the_mail_of_others_are_in_the_audit_log() {
+    String path = "/v1/suppressions";
+    assertThat(
+            node.http("auditor", path, "{'address': 'all@audit.example', 'account': '*'}")
+                .statusCode())
+        .isEqualTo(200);
+    assertThat(node.http("shop", path, "{'address': 'own@audit.example'}").statusCode())
+        .isEqualTo(200);
+    assertThat(node.http("auditor", "/v1/admin/audit", "").body())
+        .contains("add suppressions", "all@audit.example")
+        .doesNotContain("own@audit.example");
   }
 
   @Test

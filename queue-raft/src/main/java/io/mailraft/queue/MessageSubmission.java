@@ -37,6 +37,9 @@ public interface MessageSubmission {
   /** Returns when senders get notifications who did not request others (RFC 3461). */
   List<NotificationSettings.Reason> notificationReasons();
 
+  /** Returns whether mail of a sender domain is forwarded mail in a zone now (SRS). */
+  boolean forwards(String senderDomain, String zone);
+
   /**
    * Checks that an account may send now. Called before the content is received, so that a client
    * does not send it in vain.

@@ -415,6 +415,11 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return document().filter(current -> current.forwards(senderDomain, zone)).isPresent();
+  }
+
+  @Override
   public void checkAccount(String account) throws QueueException {
     if (cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, account).isPresent()) {
       throw new QueueException(Reason.SUSPENDED, "account " + account + " is suspended");

@@ -93,7 +93,7 @@ public final class AuditEntries implements AuditLog {
             .setAccount(account)
             .setAddress(address)
             .setAction(action)
-            .setTarget(target)
+            .setTarget(StoredTexts.shortened(target, TARGET_CHARS_MAX))
             .build());
   }
 

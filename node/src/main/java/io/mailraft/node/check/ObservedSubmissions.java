@@ -42,6 +42,11 @@ public record ObservedSubmissions(MessageSubmission queue, Consumer<String> doma
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return queue.forwards(senderDomain, zone);
+  }
+
+  @Override
   public void checkAccount(String account) throws QueueException {
     queue.checkAccount(account);
   }

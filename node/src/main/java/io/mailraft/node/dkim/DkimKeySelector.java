@@ -87,7 +87,9 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
     if (permission.scope() == Scope.NEVER) {
       return new Selection(List.of(), permission.reason());
     }
-    boolean forwarded = permission.scope() != Scope.ALWAYS && isForwarded.test(claim);
+    boolean forwarded =
+        permission.scope() == Scope.FORWARDED
+            || (permission.scope() != Scope.ALWAYS && isForwarded.test(claim));
     if (forwarded && permission.ambiguous()) {
       return new Selection(List.of(), FORWARDED);
     }

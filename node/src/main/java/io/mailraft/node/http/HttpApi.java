@@ -73,7 +73,8 @@ public final class HttpApi implements AutoCloseable {
       AccessControl access,
       DomainCheck check,
       SuppressionList suppressions,
-      ReportRecorder reports) {
+      ReportRecorder reports,
+      SuppressionAccess.Audit audit) {
     this.budget = budget;
     long heap = Runtime.getRuntime().maxMemory();
     HttpSubmissionContext context =
@@ -107,7 +108,8 @@ public final class HttpApi implements AutoCloseable {
             suppressions,
             shared.access().cursors(),
             config.access().knowsAccounts(),
-            access::hasAccounts);
+            access::hasAccounts,
+            audit);
     zoneMta = new ZoneMtaApi(shared, router, suppressionAccess);
     v1 = new V1Api(shared, router, check, suppressionAccess, reports);
     events = new EventsApi(shared, queue::cluster);

@@ -92,6 +92,11 @@ public final class MeteredUploads implements MessageSubmission {
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return queue.forwards(senderDomain, zone);
+  }
+
+  @Override
   public void checkAccount(String account) throws QueueException {
     try {
       queue.checkAccount(account);

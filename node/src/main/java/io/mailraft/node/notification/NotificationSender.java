@@ -298,7 +298,7 @@ public final class NotificationSender implements AutoCloseable {
                 .delivery(notification, notification.seqs().getFirst())
                 .map(row -> isForwarded.test(original.getSender(), row.getZone()))
                 .orElse(true);
-    if (forwarded || permission.scope() == Scope.NEVER) {
+    if (forwarded || permission.scope() == Scope.FORWARDED || permission.scope() == Scope.NEVER) {
       return Optional.of("the notification is about forwarded mail, or mail that is never signed");
     }
     String own = "." + EmailAddresses.domainOf(identity.address()).orElse("");

@@ -90,6 +90,11 @@ final class NotificationUploads implements MessageSubmission {
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
+
+  @Override
   public void checkAccount(String account) {}
 
   @Override

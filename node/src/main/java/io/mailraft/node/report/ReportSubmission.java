@@ -56,6 +56,11 @@ public final class ReportSubmission implements MessageSubmission {
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
+
+  @Override
   public void checkAccount(String account) {}
 
   /** Reports do not count towards quotas, because their senders have no accounts here. */

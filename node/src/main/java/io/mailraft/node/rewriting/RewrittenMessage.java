@@ -59,6 +59,11 @@ public final class RewrittenMessage implements MessageSubmission, Upload {
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
+
+  @Override
   public void checkAccount(String account) {}
 
   @Override

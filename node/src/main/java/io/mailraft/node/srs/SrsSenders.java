@@ -154,8 +154,7 @@ public final class SrsSenders implements AutoCloseable {
     return hasSrsForm(sender)
         || document
             .get()
-            .flatMap(current -> settings(current, zone))
-            .filter(srs -> EmailAddresses.domainOf(sender).filter(srs::isOwn).isEmpty())
+            .filter(current -> current.forwards(EmailAddresses.domainOf(sender).orElse(""), zone))
             .isPresent();
   }
 

@@ -22,6 +22,7 @@ import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.Upload;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.shard.SubjectWords;
+import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import java.nio.ByteBuffer;
@@ -346,7 +347,13 @@ public final class IncomingMessage implements AutoCloseable {
                 sender.isEmpty() ? "" : context.conditions(headers.automatic() || isDaemon(sender)))
             .setReturned(mail.returned())
             .setEnvelopeId(mail.envelopeId())
-            .setSigning(SigningDecision.of(clientInfo.rights(), sender, messageHeaders, returning))
+            .setSigning(
+                SigningDecision.of(
+                    clientInfo.rights(),
+                    sender,
+                    messageHeaders,
+                    returning,
+                    isForwarded(sender, recipients)))
             .addAllPassedOver(SkippedZoneLog.of(routes.skipped()));
     hookDecision.writeTo(envelope);
     MessageId id =
@@ -354,6 +361,14 @@ public final class IncomingMessage implements AutoCloseable {
             complete, envelope.build(), recipients, senderDomains(messageHeaders, routes.input()));
     SkippedZoneLog.log(LOG, id, routes.skipped());
     return new AcceptedMessage(id, recipients.size(), complete.bytes(), !id.equals(complete.id()));
+  }
+
+  /** Returns whether the zone of a recipient takes the mail of a sender for forwarded mail. */
+  private boolean isForwarded(String sender, List<Recipient> recipients) {
+    String domain = EmailAddresses.domainOf(sender).orElse("");
+    return !sender.isEmpty()
+        && recipients.stream()
+            .anyMatch(recipient -> context.uploads().forwards(domain, recipient.getZone()));
   }
 
   /** Returns the tags of the request and of the header section. */

@@ -38,9 +38,15 @@ public final class SigningDecision {
    * a domain by an address that is rewritten to this domain.
    *
    * @param returning whether the message returns to the sender of forwarded mail
+   * @param forwarded whether the message is forwarded mail for one of its recipients
    * @throws QueueException if the node has not read the accounts yet
    */
-  static Signing of(SenderRights rights, String sender, ParsedHeaders headers, boolean returning)
+  static Signing of(
+      SenderRights rights,
+      String sender,
+      ParsedHeaders headers,
+      boolean returning,
+      boolean forwarded)
       throws QueueException {
     String domain =
         headers
@@ -66,7 +72,10 @@ public final class SigningDecision {
         String reason = "the client cannot use the sender domain that a rule or hook has set";
         return ambiguous
             ? never(reason)
-            : signing.setScope(SigningScope.SIGN_OTHER_DOMAINS).setReason(reason).build();
+            : signing
+                .setScope(forwarded ? SigningScope.SIGN_FORWARDED : SigningScope.SIGN_OTHER_DOMAINS)
+                .setReason(reason)
+                .build();
       }
       Optional<String> parent = rights.reservedParent(each);
       if (each.equals(domain)) {
@@ -76,9 +85,9 @@ public final class SigningDecision {
         return never(parent.get() + " is reserved for other accounts");
       }
     }
-    return signing
-        .setScope(named ? SigningScope.SIGN_ALWAYS : SigningScope.SIGN_UNLESS_FORWARDED)
-        .build();
+    SigningScope unnamed =
+        forwarded ? SigningScope.SIGN_FORWARDED : SigningScope.SIGN_UNLESS_FORWARDED;
+    return signing.setScope(named ? SigningScope.SIGN_ALWAYS : unnamed).build();
   }
 
   /**
@@ -107,6 +116,7 @@ public final class SigningDecision {
     return new SigningPermission(
         switch (signing.getScope()) {
           case SIGN_NEVER, UNRECOGNIZED -> Scope.NEVER;
+          case SIGN_FORWARDED -> Scope.FORWARDED;
           case SIGN_OTHER_DOMAINS -> Scope.OTHER_DOMAINS;
           case SIGN_UNLESS_FORWARDED -> Scope.UNLESS_FORWARDED;
           case SIGN_ALWAYS -> Scope.ALWAYS;

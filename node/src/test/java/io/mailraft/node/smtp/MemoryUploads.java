@@ -62,6 +62,11 @@ final class MemoryUploads implements MessageSubmission {
   }
 
   @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
+
+  @Override
   public void checkAccount(String account) throws QueueException {
     if (account.equals(suspendedAccount)) {
       throw new QueueException(QueueException.Reason.SUSPENDED, account);

@@ -111,6 +111,11 @@ class IncomingMessageTest {
     }
 
     @Override
+    public boolean forwards(String senderDomain, String zone) {
+      return false;
+    }
+
+    @Override
     public void checkAccount(String account) {}
 
     @Override

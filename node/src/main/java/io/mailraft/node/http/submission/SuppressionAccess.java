@@ -1,6 +1,7 @@
 package io.mailraft.node.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.suppression.SuppressionCsvWriter;
 import io.mailraft.config.AccessRight;
 import io.mailraft.node.auth.Account;
@@ -8,6 +9,8 @@ import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.suppression.SuppressionList;
+import io.mailraft.queue.QueueException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
@@ -22,13 +25,26 @@ public final class SuppressionAccess {
   private final CursorCipher cursors;
   private final boolean configured;
   private final BooleanSupplier accounts;
+  private final Audit audit;
+
+  /** Receiver of entries for the audit log. */
+  @FunctionalInterface
+  public interface Audit {
+    /** Adds a change by an account from a client address. */
+    void add(String account, String address, String action, String target);
+  }
 
   /**
    * @param configured whether the settings of the node have accounts
    * @param accounts returns whether there are accounts, also in the cluster
    */
   public SuppressionAccess(
-      SuppressionList list, CursorCipher cursors, boolean configured, BooleanSupplier accounts) {
+      SuppressionList list,
+      CursorCipher cursors,
+      boolean configured,
+      BooleanSupplier accounts,
+      Audit audit) {
+    this.audit = audit;
     this.configured = configured;
     this.list = list;
     this.cursors = cursors;
@@ -38,6 +54,35 @@ public final class SuppressionAccess {
   /** Returns the list. Callers must restrict accounts with the other methods. */
   public SuppressionList list() {
     return list;
+  }
+
+  /** Adds entries that the client may write. */
+  public SuppressionList.Changed add(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "add suppressions", entries);
+    return list.add(entries);
+  }
+
+  /** Removes entries that the client may write. */
+  public SuppressionList.Changed remove(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "remove suppressions", entries);
+    return list.remove(entries);
+  }
+
+  /** Audits changes for the mail of others beforehand, because a failed call can change a part. */
+  private void audit(HttpCall exchange, String action, List<Suppression> entries) {
+    if (exchange.account().isEmpty()) {
+      return;
+    }
+    String own = exchange.account().orElseThrow().name();
+    List<Suppression> foreign =
+        entries.stream().filter(entry -> !entry.getAccount().equals(own)).toList();
+    if (!foreign.isEmpty()) {
+      String more = foreign.size() > 1 ? " and " + (foreign.size() - 1) + " more" : "";
+      audit.add(
+          own, exchange.client().getHostAddress(), action, foreign.getFirst().getAddress() + more);
+    }
   }
 
   /** Returns the encryption of cursors. */

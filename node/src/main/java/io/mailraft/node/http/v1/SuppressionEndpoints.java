@@ -178,7 +178,7 @@ final class SuppressionEndpoints {
     if (entry.getSource().isEmpty()) {
       entry.setSource(SuppressionAccess.source(exchange, context.trusted()));
     }
-    SuppressionList.Changed changed = access.list().add(List.of(entry.build()));
+    SuppressionList.Changed changed = access.add(exchange, List.of(entry.build()));
     refuseInvalid(changed, "address", entry.getAddress());
     SuppressionEntry stored =
         access.list().find(entry.getAccount(), entry.getAddress()).orElseThrow();
@@ -208,15 +208,14 @@ final class SuppressionEndpoints {
     String address = exchange.path("address");
     String account = access.writable(exchange, parameters.text("account"));
     SuppressionList.Changed changed =
-        access
-            .list()
-            .remove(
-                List.of(
-                    Suppression.newBuilder()
-                        .setAddress(address)
-                        .setAccount(account)
-                        .setSource(SuppressionAccess.source(exchange, context.trusted()))
-                        .build()));
+        access.remove(
+            exchange,
+            List.of(
+                Suppression.newBuilder()
+                    .setAddress(address)
+                    .setAccount(account)
+                    .setSource(SuppressionAccess.source(exchange, context.trusted()))
+                    .build()));
     if (changed.count() == 0) {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
@@ -265,7 +264,10 @@ final class SuppressionEndpoints {
         throw QueryParameters.invalid("until", "must be a time such as 2026-01-31T08:00:00Z", e);
       }
     }
-    change(exchange, defaults.build(), new CsvResult("added", access.list()::add));
+    change(
+        exchange,
+        defaults.build(),
+        new CsvResult("added", entries -> access.add(exchange, entries)));
   }
 
   void removeCsv(HttpCall exchange) throws IOException, QueueException {
@@ -273,12 +275,11 @@ final class SuppressionEndpoints {
     // An exported file has the authors of the entries. The log needs the author of the removal.
     ListChange removal =
         entries ->
-            access
-                .list()
-                .remove(
-                    entries.stream()
-                        .map(entry -> entry.toBuilder().setSource(defaults.getSource()).build())
-                        .toList());
+            access.remove(
+                exchange,
+                entries.stream()
+                    .map(entry -> entry.toBuilder().setSource(defaults.getSource()).build())
+                    .toList());
     change(exchange, defaults, new CsvResult("removed", removal));
   }
 

@@ -87,7 +87,7 @@ final class SuppressionListEndpoints {
             .setAccount(access.writable(exchange, Optional.empty()))
             .setSource(SuppressionAccess.source(exchange, context.trusted()))
             .build();
-    SuppressionList.Changed changed = access.list().add(List.of(entry));
+    SuppressionList.Changed changed = access.add(exchange, List.of(entry));
     if (!changed.problems().isEmpty()) {
       throw new JsonInputException(
           Fault.INVALID_FIELD,
@@ -114,15 +114,14 @@ final class SuppressionListEndpoints {
   void remove(HttpCall exchange) throws IOException, QueueException {
     String id = parameters(exchange).getOrDefault("id", "");
     SuppressionList.Changed changed =
-        access
-            .list()
-            .remove(
-                List.of(
-                    Suppression.newBuilder()
-                        .setAddress(id)
-                        .setAccount(access.writable(exchange, Optional.empty()))
-                        .setSource(SuppressionAccess.source(exchange, context.trusted()))
-                        .build()));
+        access.remove(
+            exchange,
+            List.of(
+                Suppression.newBuilder()
+                    .setAddress(id)
+                    .setAccount(access.writable(exchange, Optional.empty()))
+                    .setSource(SuppressionAccess.source(exchange, context.trusted()))
+                    .build()));
     if (changed.count() == 0) {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
