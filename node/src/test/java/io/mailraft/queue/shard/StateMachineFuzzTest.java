@@ -254,6 +254,15 @@ class StateMachineFuzzTest {
   }
 
   @Test
+  void i8_the_fence_of_the_highest_node_number_survives_a_restart() throws Exception {
+    shard.reset();
+    shard.apply(entry("records {fence {node: 4294967295 epoch: 1 live: true}}"));
+    shard.restartSecond();
+    shard.apply(entry("records {claim {node: 4294967295 epoch: 1}}"));
+    shard.assertEqualChecksums();
+  }
+
+  @Test
   void i8_a_gap_between_restored_versions_of_the_document_causes_no_work() throws Exception {
     control.reset();
     control.apply(entry("records {set_document {restored_version: 4000000000000}}"));

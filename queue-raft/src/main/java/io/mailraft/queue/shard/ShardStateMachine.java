@@ -57,7 +57,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * that attaches therefore never sees half of an entry.
  */
 final class ShardStateMachine implements ReplicatedState {
-  private static final byte[] END = {(byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff};
+  /** Key after those of all node numbers, which have four bytes. */
+  private static final byte[] END = {-1, -1, -1, -1, 0};
 
   private static final Optional<NotificationKind> FAILURE = Optional.of(NotificationKind.FAILED);
 
