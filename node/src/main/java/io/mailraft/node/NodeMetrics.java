@@ -8,6 +8,7 @@ import io.mailraft.node.metrics.AcceptMetrics;
 import io.mailraft.node.metrics.MemoryMetrics;
 import io.mailraft.node.metrics.QueueMetrics;
 import io.mailraft.node.metrics.RaftMetrics;
+import io.mailraft.node.metrics.RefusalMetrics;
 import io.mailraft.node.metrics.ZoneLabels;
 import io.mailraft.node.smtp.SmtpEvents;
 import io.mailraft.queue.MessageId;
@@ -170,6 +171,7 @@ final class NodeMetrics {
               .tags(tags.and("reason", reason.name()))
               .register(registry));
     }
+    RefusalMetrics refusedMessages = new RefusalMetrics(registry, tags);
     return new SmtpEvents() {
       @Override
       public void sessionOpened() {
@@ -195,11 +197,7 @@ final class NodeMetrics {
 
       @Override
       public void messageRefused(int code, String enhanced) {
-        Counter.builder("mailraft.smtp.messages.refused")
-            .description("Messages refused after their content, by SMTP reply")
-            .tags(tags.and("code", String.valueOf(code), "enhanced", enhanced))
-            .register(registry)
-            .increment();
+        refusedMessages.count(code, enhanced);
       }
     };
   }
