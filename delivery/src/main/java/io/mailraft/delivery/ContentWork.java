@@ -12,7 +12,7 @@ public interface ContentWork {
         @Override
         public <T> T run(Claim claim, String name, Computation<T, IOException> computation)
             throws IOException {
-          return ComputePool.SHARED.run(name, computation);
+          return ComputePool.DELIVERY.run(name, computation);
         }
       };
 

@@ -25,8 +25,13 @@ public final class ComputePool {
    */
   private static final int CHECKS_MAX = 2_400;
 
-  /** The pool of this process. */
+  /** The pool for the requests of clients. */
   public static final ComputePool SHARED = new ComputePool(THREADS, CPU_TIME_MAX);
+
+  /** The pool for deliveries, so that clients cannot delay the mail that is already queued. */
+  public static final ComputePool DELIVERY = new ComputePool(THREADS, CPU_TIME_MAX);
+
+  private static final ScopedValue<ComputePool> CURRENT = ScopedValue.newInstance();
 
   private final ThreadPoolExecutor threads;
   private final Duration cpuTimeMax;
@@ -43,6 +48,16 @@ public final class ComputePool {
             new LinkedBlockingQueue<>(),
             Thread.ofPlatform().daemon().name("compute-", 0).factory());
     threads.allowCoreThreadTimeOut(true);
+  }
+
+  /** Returns the pool for code that both clients and deliveries use, like hooks. */
+  public static ComputePool current() {
+    return CURRENT.orElse(SHARED);
+  }
+
+  /** Runs code on the calling thread, with this pool as the {@link #current} one. */
+  public <T, E extends Exception> T asCurrent(Computation<T, E> code) throws E {
+    return ScopedValue.where(CURRENT, this).call(code::compute);
   }
 
   /**

@@ -9,8 +9,8 @@
  *
  * <h2>Threading</h2>
  *
- * <p>There is one pool for the process, like the carriers that it protects. A computation must not
- * wait for the network or for another computation. Callers read their input first.
+ * <p>The process has one pool for clients and one for deliveries. A computation must not wait for
+ * the network or for another computation. Callers read their input first.
  *
  * <h2>Failure</h2>
  *

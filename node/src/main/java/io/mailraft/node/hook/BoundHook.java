@@ -108,7 +108,7 @@ final class BoundHook implements AutoCloseable {
 
   private <T> T compute(Callable<T> call) throws HookFailedException {
     try {
-      return ComputePool.SHARED.run("hook " + name, call::call);
+      return ComputePool.current().run("hook " + name, call::call);
     } catch (RunawayException e) {
       throw e; // Whatever onError says, because the next call would take another thread.
     } catch (Exception | StackOverflowError e) {

@@ -141,7 +141,7 @@ public final class DeliveryWork implements ContentWork, AutoCloseable {
   @Override
   public <T> T run(Claim claim, String name, Computation<T, IOException> computation)
       throws IOException {
-    return perform(claim, Step.CONTENT, () -> ComputePool.SHARED.run(name, computation));
+    return perform(claim, Step.CONTENT, () -> ComputePool.DELIVERY.run(name, computation));
   }
 
   /** Calls the hooks for an attempt. */
@@ -213,7 +213,7 @@ public final class DeliveryWork implements ContentWork, AutoCloseable {
       }
       int slot = record.begin(work);
       try {
-        return code.compute();
+        return ComputePool.DELIVERY.asCurrent(code);
       } catch (RunawayException e) {
         throw fail(work, "stalled", stalls, e);
       } catch (StackOverflowError e) {

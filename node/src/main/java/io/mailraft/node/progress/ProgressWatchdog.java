@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import jdk.management.VirtualThreadSchedulerMXBean;
@@ -19,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watchdog of the threads that all mail needs: the carriers of virtual threads, the pool for
+ * Watchdog of the threads that all mail needs: the carriers of virtual threads, the pools for
  * computations, and the event loops.
  *
  * <p>The watchdog asks no other node. It counts its own checks instead of reading a clock, so the
@@ -52,7 +53,6 @@ public final class ProgressWatchdog implements AutoCloseable {
 
   // Used only by the thread of the watchdog.
   private long queuedThreads;
-  private long completedComputations;
   private int stalledChecks;
   private boolean carriersStalled;
 
@@ -76,7 +76,9 @@ public final class ProgressWatchdog implements AutoCloseable {
             "virtual threads do not run", true, () -> started.getAsBoolean() || hasShorterQueue());
     probes.add(carriers);
     // Long computations are in order as long as they keep their own limit.
-    probes.add(new Probe("no computation ends", false, this::hasComputed));
+    for (ComputePool pool : List.of(ComputePool.SHARED, ComputePool.DELIVERY)) {
+      probes.add(new Probe("no computation ends", false, computed(pool)));
+    }
     eventLoops.forEach(
         loop -> probes.add(new Probe("an event loop does not run", true, answered(loop))));
     Gauge.builder("mailraft.runaway.threads", RunawayThreads::count)
@@ -140,10 +142,13 @@ public final class ProgressWatchdog implements AutoCloseable {
     return queuedThreads < before;
   }
 
-  private boolean hasComputed() {
-    long before = completedComputations;
-    completedComputations = ComputePool.SHARED.completed();
-    return completedComputations != before || !ComputePool.SHARED.hasWaiting();
+  /** Returns a check whether a computation has ended since the previous check, or none waits. */
+  private static BooleanSupplier computed(ComputePool pool) {
+    AtomicLong completed = new AtomicLong();
+    return () -> {
+      long now = pool.completed();
+      return completed.getAndSet(now) != now || !pool.hasWaiting();
+    };
   }
 
   public void start() {

@@ -70,24 +70,25 @@ public final class Script {
 
   /** Runs code within the limits, on a platform thread, whose allocation the JVM measures. */
   private static <T> T limited(String name, Work<T> work) throws ScriptException {
-    return ComputePool.SHARED.run(
-        "script " + name,
-        () -> {
-          // The shared objects must not count as memory of the first script.
-          Objects.requireNonNull(Library.SHARED);
-          Context context = ScriptLimits.INSTANCE.begin();
-          try {
-            return work.run(context);
-          } catch (RhinoException e) {
-            throw new ScriptException(name + ":" + e.lineNumber() + ": " + e.details(), e);
-          } catch (StackOverflowError e) {
-            throw new ScriptException(name + ": calls or expressions are nested too deeply", e);
-          } catch (ScriptLimits.ExceededError | RuntimeException e) {
-            throw new ScriptException(name + ": " + e.getMessage(), e);
-          } finally {
-            Context.exit();
-          }
-        });
+    return ComputePool.current()
+        .run(
+            "script " + name,
+            () -> {
+              // The shared objects must not count as memory of the first script.
+              Objects.requireNonNull(Library.SHARED);
+              Context context = ScriptLimits.INSTANCE.begin();
+              try {
+                return work.run(context);
+              } catch (RhinoException e) {
+                throw new ScriptException(name + ":" + e.lineNumber() + ": " + e.details(), e);
+              } catch (StackOverflowError e) {
+                throw new ScriptException(name + ": calls or expressions are nested too deeply", e);
+              } catch (ScriptLimits.ExceededError | RuntimeException e) {
+                throw new ScriptException(name + ": " + e.getMessage(), e);
+              } finally {
+                Context.exit();
+              }
+            });
   }
 
   /** Returns one hook for each function of the script that has the name of an event. */

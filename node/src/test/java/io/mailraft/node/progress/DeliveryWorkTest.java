@@ -8,6 +8,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.compute.Computation;
+import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.queue.MessageId;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,6 +88,30 @@ class DeliveryWorkTest {
         .extracting(Incident::getText)
         .containsExactly("node n1 ran out of stack while it converted or signed the message");
     assertThat(convert(claim(1, 1, 1), () -> true).result().get()).isTrue();
+  }
+
+  @Test
+  void i13_deliveries_do_not_wait_for_the_computations_of_clients() throws Exception {
+    CompletableFuture<Boolean> end = new CompletableFuture<>();
+    int clients = 8 * Runtime.getRuntime().availableProcessors();
+    try {
+      List<Thread> sessions =
+          IntStream.range(0, clients)
+              .mapToObj(
+                  _ ->
+                      Thread.ofVirtual().start(() -> ComputePool.SHARED.run("template", end::join)))
+              .toList();
+      Await.until(
+          TIMEOUT,
+          "all clients wait",
+          () -> sessions.stream().allMatch(one -> one.getState() == Thread.State.TIMED_WAITING));
+
+      Conversion conversion = convert(claim(1, 1, 0), () -> true);
+
+      assertThat(conversion.result().get(30, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      end.complete(true);
+    }
   }
 
   @Test
