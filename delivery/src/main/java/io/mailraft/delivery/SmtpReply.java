@@ -13,6 +13,7 @@ import java.util.Optional;
 public record SmtpReply(int code, List<String> lines, ReplyContext context) {
   private static final int TEXT_CHARS_MAX = 1000;
   private static final int CODE_CHARS = 3;
+  private static final int LINE_BYTES = 50;
 
   /** Creates a reply that answers no command of a transaction. */
   public SmtpReply(int code, List<String> lines) {
@@ -65,6 +66,11 @@ public record SmtpReply(int code, List<String> lines, ReplyContext context) {
   /** Returns the same reply as the answer to a command. */
   public SmtpReply in(ReplyContext answered) {
     return new SmtpReply(code, lines, answered);
+  }
+
+  /** Returns the approximate heap use of the lines. */
+  public int heapBytes() {
+    return lines.stream().mapToInt(line -> LINE_BYTES + line.length()).sum();
   }
 
   public boolean positive() {

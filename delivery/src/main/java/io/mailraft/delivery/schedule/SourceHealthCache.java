@@ -15,7 +15,10 @@ import java.util.List;
  * the process ends or the cache is full; the next reply of the site then restores them.
  */
 public final class SourceHealthCache {
-  private static final int KEPT_MAX = 50_000;
+  /** Limit of the cache by its approximate heap use; about 50,000 usual entries. */
+  private static final int CACHE_BYTES_MAX = 24 << 20;
+
+  private static final int ENTRY_BYTES = 400;
 
   /** Longer than the longest pause, so that the next failure counts as a repeated one. */
   private static final Duration KEPT = Duration.ofMinutes(30);
@@ -26,7 +29,8 @@ public final class SourceHealthCache {
 
   private final Cache<Key, SourceHealth> all =
       Caffeine.newBuilder()
-          .maximumSize(KEPT_MAX)
+          .maximumWeight(CACHE_BYTES_MAX)
+          .weigher(SourceHealthCache::heapBytes)
           .expireAfter(Expiry.<Key, SourceHealth>accessing((key, health) -> kept(health)))
           .build();
 
@@ -62,6 +66,12 @@ public final class SourceHealthCache {
                 }
               });
     }
+  }
+
+  private static int heapBytes(Key key, SourceHealth health) {
+    return ENTRY_BYTES
+        + key.site().length()
+        + health.last().map(pause -> pause.reply().heapBytes()).orElse(0);
   }
 
   private static Duration kept(SourceHealth health) {

@@ -14,12 +14,20 @@ import java.util.Optional;
  */
 public final class HostFailureCache {
   private static final Duration REMEMBERED = Duration.ofSeconds(60);
-  private static final int HOSTS_MAX = 10_000;
+
+  /** Limit of the cache by its approximate heap use; about 10,000 usual hosts. */
+  private static final int CACHE_BYTES_MAX = 4 << 20;
+
+  private static final int HOST_BYTES = 250;
 
   private record Pair(String source, InetSocketAddress host) {}
 
   private final Cache<Pair, SmtpReply> dead =
-      Caffeine.newBuilder().maximumSize(HOSTS_MAX).expireAfterWrite(REMEMBERED).build();
+      Caffeine.newBuilder()
+          .maximumWeight(CACHE_BYTES_MAX)
+          .weigher((Pair pair, SmtpReply reply) -> HOST_BYTES + reply.heapBytes())
+          .expireAfterWrite(REMEMBERED)
+          .build();
 
   private Optional<Long> loggedNanos = Optional.empty();
 

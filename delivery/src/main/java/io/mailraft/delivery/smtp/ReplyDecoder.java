@@ -22,7 +22,12 @@ final class ReplyDecoder extends ByteToMessageDecoder {
 
   static final int LINES_MAX = 128;
 
+  /** Length after which further lines are dropped, because claims and caches keep replies. */
+  private static final int KEPT_CHARS = 4096;
+
   private final List<String> lines = new ArrayList<>(2);
+  private int lineCount;
+  private int keptChars;
   private int scanned;
   private boolean irregular;
 
@@ -59,14 +64,19 @@ final class ReplyDecoder extends ByteToMessageDecoder {
       code = 0;
       separator = '-';
     }
-    if (lines.size() == LINES_MAX) {
+    if (lineCount++ == LINES_MAX) {
       throw new TooLongFrameException("reply with more than " + LINES_MAX + " lines");
     }
     int prefix = code == 0 ? 0 : Math.min(4, length);
-    lines.add(in.toString(start + prefix, length - prefix, StandardCharsets.ISO_8859_1));
+    if (keptChars < KEPT_CHARS) {
+      lines.add(in.toString(start + prefix, length - prefix, StandardCharsets.ISO_8859_1));
+      keptChars += length - prefix;
+    }
     if (separator == ' ') {
       out.add(new SmtpReply(code, List.copyOf(lines)));
       lines.clear();
+      lineCount = 0;
+      keptChars = 0;
     }
   }
 

@@ -17,18 +17,30 @@ public final class TlsHistory {
   private static final Duration SUPPORT_KEPT = Duration.ofHours(1);
   private static final int HOSTS_MAX = 10_000;
 
+  /** Limit of the failures by their approximate heap use; about 10,000 usual ones. */
+  private static final int FAILURES_BYTES_MAX = 8 << 20;
+
+  private static final int FAILURE_BYTES = 600;
+
   /**
    * A host, and how its certificate was checked. Anybody can give an address a name, which the host
    * may refuse in SNI, so a failure concerns only this name.
    */
   private record Attempted(InetSocketAddress host, String name, CertificateCheck check) {}
 
-  private final Cache<Attempted, SmtpReply> failures = cache(FAILURE_KEPT);
-  private final Cache<InetSocketAddress, Boolean> supporting = cache(SUPPORT_KEPT);
-  private final Cache<InetSocketAddress, Boolean> requiring = cache(SUPPORT_KEPT);
+  private final Cache<Attempted, SmtpReply> failures =
+      Caffeine.newBuilder()
+          .maximumWeight(FAILURES_BYTES_MAX)
+          .weigher(
+              (Attempted key, SmtpReply reason) ->
+                  FAILURE_BYTES + key.check().recordBytes() + reason.heapBytes())
+          .expireAfterWrite(FAILURE_KEPT)
+          .build();
+  private final Cache<InetSocketAddress, Boolean> supporting = cache();
+  private final Cache<InetSocketAddress, Boolean> requiring = cache();
 
-  private static <K, T> Cache<K, T> cache(Duration kept) {
-    return Caffeine.newBuilder().maximumSize(HOSTS_MAX).expireAfterWrite(kept).build();
+  private static Cache<InetSocketAddress, Boolean> cache() {
+    return Caffeine.newBuilder().maximumSize(HOSTS_MAX).expireAfterWrite(SUPPORT_KEPT).build();
   }
 
   /**

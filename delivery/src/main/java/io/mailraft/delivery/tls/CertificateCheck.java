@@ -16,8 +16,16 @@ public sealed interface CertificateCheck {
    */
   String verified();
 
+  /** Returns the approximate heap use of the records, whose size the owner of a domain chooses. */
+  int recordBytes();
+
   /** Accepts every certificate. */
   record None() implements CertificateCheck {
+    @Override
+    public int recordBytes() {
+      return 0;
+    }
+
     @Override
     public String verified() {
       return "";
@@ -30,6 +38,11 @@ public sealed interface CertificateCheck {
    * @param name DNS name in the certificate, also sent as SNI
    */
   record ByAuthority(String name) implements CertificateCheck {
+    @Override
+    public int recordBytes() {
+      return 0;
+    }
+
     @Override
     public String verified() {
       return name;
@@ -46,6 +59,8 @@ public sealed interface CertificateCheck {
    */
   record ByTlsa(String host, String name, Set<String> domainNames, List<TlsaData> records)
       implements CertificateCheck {
+    private static final int RECORD_BYTES = 80;
+
     public ByTlsa {
       domainNames = Set.copyOf(domainNames);
       records = List.copyOf(records);
@@ -54,6 +69,11 @@ public sealed interface CertificateCheck {
     /** Creates a check without other names. */
     public ByTlsa(String name, List<TlsaData> records) {
       this(name, name, Set.of(), records);
+    }
+
+    @Override
+    public int recordBytes() {
+      return records.stream().mapToInt(one -> RECORD_BYTES + one.data().length()).sum();
     }
 
     @Override

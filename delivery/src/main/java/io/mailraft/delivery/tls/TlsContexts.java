@@ -19,10 +19,16 @@ import javax.net.ssl.TrustManagerFactory;
  * which is not used any more after the records have changed. Thread-safe.
  */
 public final class TlsContexts {
-  private static final int TLSA_CONTEXTS_MAX = 2_000;
+  /** Limit of the contexts for TLSA records by their approximate size; about 500 usual ones. */
+  private static final int TLSA_BYTES_MAX = 16 << 20;
+
+  private static final int TLSA_CONTEXT_BYTES = 32 << 10;
   private static final Duration TLSA_CONTEXT_KEPT = Duration.ofHours(1);
-  private static final int SESSIONS_MAX = 10_000;
-  private static final int TLSA_SESSIONS_MAX = 10;
+
+  /** A session keeps the certificates of its host outside the heap, which can be 100 KiB. */
+  private static final int SESSIONS_MAX = 500;
+
+  private static final int TLSA_SESSIONS_MAX = 2;
   private static final Duration SESSION_KEPT = Duration.ofHours(1);
   private static final String WITH_NAMES = "HTTPS";
   private static final String WITHOUT_NAMES = "";
@@ -32,7 +38,10 @@ public final class TlsContexts {
   private final DomainCertificates domainCertificates;
   private final LoadingCache<CertificateCheck.ByTlsa, SslContext> byTlsa =
       Caffeine.newBuilder()
-          .maximumSize(TLSA_CONTEXTS_MAX)
+          .maximumWeight(TLSA_BYTES_MAX)
+          .weigher(
+              (CertificateCheck.ByTlsa check, SslContext context) ->
+                  TLSA_CONTEXT_BYTES + check.recordBytes())
           .expireAfterAccess(TLSA_CONTEXT_KEPT)
           .build(this::ofTlsa);
 
