@@ -49,8 +49,8 @@ final class YamlText {
   /** Maximum nesting depth. The known keys need seven levels. */
   static final int DEPTH_MAX = 10;
 
-  /** Limit of keys and values together. Each one needs some hundred bytes of heap. */
-  static final int NODES_MAX = 500_000;
+  /** Limit of keys and values, each of which needs some hundred bytes. 100,000 throttles fit. */
+  static final int NODES_MAX = 700_000;
 
   /** Maximum length of a single value, in characters. */
   static final int SCALAR_CHARS_MAX = 4096;

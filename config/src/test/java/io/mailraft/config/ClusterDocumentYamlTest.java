@@ -365,6 +365,6 @@ final class ClusterDocumentYamlTest {
     String text = "zones: [" + "a,".repeat(YamlText.NODES_MAX) + "]";
     assertThatExceptionOfType(ConfigException.class)
         .isThrownBy(() -> ClusterDocumentYaml.read(text, "f"))
-        .withMessage("f:1: more than 500000 keys and values");
+        .withMessage("f:1: more than 700000 keys and values");
   }
 }
