@@ -170,6 +170,13 @@ public final class PeerConnections {
           .filter(follower -> follower.getLastRpcElapsedTimeMs() < silence.toMillis())
           .forEach(follower -> silent.remove(RaftPeerId.valueOf(follower.getId().getId())));
     }
+    // A leader gives up a new follower before it counts as silent, and then tries again.
+    for (Member member : members.list().present()) {
+      if (member.state() == Member.State.JOINING
+          && !member.address().equals(addresses.getOrDefault(member.name(), member.address()))) {
+        silent.add(RaftPeerId.valueOf(member.name()));
+      }
+    }
     for (RaftPeerId node : silent) {
       LOG.debug(
           "no message from a node, opening a new connection node={} silence={}", node, silence);
