@@ -14,6 +14,7 @@ import io.mailraft.testkit.SmtpSink;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -78,7 +79,10 @@ class OneRecipientTest {
             + BLOCK,
         "ada|451 response to \"RCPT TO:<{}>\" from m.example [192.0.2.1] was: 450 " + BLOCK,
         "\"c\\lient h\\ost b\\locked\"|550 Unknown local part client host blocked in <{}>",
-        "ada|550 5.7.1 Sorry " + A + ", this is not an open relay"
+        "ada|550 5.7.1 Sorry " + A + ", this is not an open relay",
+        "ada|550 5.7.1 IP " + A + " is not listed in our relay table",
+        "ada|550 5.7.1 Client " + A + " not found in the list of allowed networks",
+        "ada|550 5.7.1 Relaying denied, IP " + A + " has been blocked from this domain"
       })
   void words_of_a_stranger_in_the_reply_of_a_shared_host_pause_no_source(String local, String reply)
       throws Exception {
@@ -132,6 +136,60 @@ class OneRecipientTest {
       List<Outcome> outcomes = rig.deliver(rig.message("good@to.example", "good@to.example"));
       assertThat(outcomes).hasSize(2).allMatch(Outcome.Delivered.class::isInstance);
       assertThat(received).extracting(message -> message.recipients().size()).containsExactly(1, 2);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DOT,452", "DATA,452", "DATA,421"})
+  void a_late_limit_in_foreign_words_applies_only_to_its_message(SessionStage stage, int code)
+      throws Exception {
+    AtomicInteger strangers = new AtomicInteger();
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.MAIL) {
+            strangers.set(0);
+          } else if (point.stage() == SessionStage.RCPT && !point.argument().startsWith("good@")) {
+            strangers.incrementAndGet();
+          }
+          return point.stage() == stage && strangers.get() > 1
+              ? SinkAction.reply(code + " Host m.example said: Too many recipients")
+              : SinkAction.PROCEED;
+        };
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(received::add).withScript(script));
+        Rig rig = Rig.to(sink.port()).connections(1).start()) {
+      assertThat(rig.deliver(rig.message("ada@to.example", "bob@to.example")))
+          .allMatch(Outcome.Delivered.class::isInstance);
+      var _ = rig.deliver(rig.message("good@to.example", "good@to.example"));
+      assertThat(received)
+          .extracting(message -> message.recipients().size())
+          .containsExactly(1, 1, 2);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ada|421 4.1.1 <{}>: unverified address: Too many messages in this connection",
+        "messages.per.session|450 4.7.1 Rate limit exceeded for messages.per.session here",
+        "ada|421 4.3.0 <{}>: Temporary lookup failure",
+        "ada|550 5.1.1 User unknown"
+      })
+  void one_recipient_does_not_limit_the_messages_of_a_connection(String local, String reply)
+      throws Exception {
+    String text = reply.replace("{}", local + "@to.example");
+    SinkScript script =
+        SinkScript.atRecipient(local + "@to.example", SinkAction.replyThenClose(text));
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(received::add).withScript(script));
+        Rig rig = Rig.to(sink.port()).connections(1).start()) {
+      var _ = send(rig, "good@to.example");
+      var _ = send(rig, local + "@to.example");
+      long before = sink.connections();
+      for (int i = 0; i < 10; i++) {
+        rig.engine.offer(rig.message("good@to.example"));
+      }
+      assertThat(rig.await(10)).allMatch(Outcome.Delivered.class::isInstance);
+      assertThat(sink.connections() - before).isLessThan(5);
     }
   }
 

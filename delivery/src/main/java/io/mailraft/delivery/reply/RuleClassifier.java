@@ -84,7 +84,9 @@ public final class RuleClassifier implements ReplyClassifier {
     ReplyCategory category = match.meaning().category();
     ReplyAction action = match.meaning().action(permanent);
     boolean doubtful =
-        category != certain.meaning().category() || action != certain.meaning().action(permanent);
+        category != certain.meaning().category()
+            || action != certain.meaning().action(permanent)
+            || match.meaning().limit() != certain.meaning().limit();
 
     RefusalSubject subject = new RefusalSubject(replyText, reply.context());
     Classification.Scope scope =

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.ReceiverKey;
+import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.LeaseCheck;
 import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.delivery.SmtpReply;
@@ -58,7 +59,7 @@ final class TransactionPlanner {
     int recipientsMax = site.settings().get(ReceiverKey.MAX_RECIPIENTS_PER_TRANSACTION);
     while (true) {
       ClaimQueue from = site.next(pooled.siteSource());
-      List<ActiveClaim> work = take(from, limits.recipients(site.name(), recipientsMax));
+      List<ActiveClaim> work = take(from, site, recipientsMax);
       if (work.isEmpty()) {
         return work;
       }
@@ -69,9 +70,14 @@ final class TransactionPlanner {
     }
   }
 
-  private List<ActiveClaim> take(ClaimQueue from, int recipientsMax) {
-    boolean separate = !from.isEmpty() && returnPaths.of(from.first().claim()).isPresent();
-    return from.take(separate ? 1 : recipientsMax);
+  private List<ActiveClaim> take(ClaimQueue from, Site site, int recipientsMax) {
+    if (from.isEmpty()) {
+      return List.of();
+    }
+    Claim first = from.first().claim();
+    boolean separate = returnPaths.of(first).isPresent();
+    return from.take(
+        separate ? 1 : limits.recipients(site.name(), first.messageId(), recipientsMax));
   }
 
   private List<ActiveClaim> fit(

@@ -13,18 +13,23 @@ import org.slf4j.LoggerFactory;
 public final class LearnedLimits {
   private static final Logger LOG = LoggerFactory.getLogger(LearnedLimits.class);
   private static final Duration REMEMBERED = Duration.ofHours(1);
-  private static final int SITES_MAX = 10_000;
+  private static final int ENTRIES_MAX = 10_000;
 
   private final Cache<String, Integer> recipients = cache();
   private final Cache<String, Integer> messages = cache();
+  private final Cache<String, Integer> recipientsOfMessage = cache();
 
   private static Cache<String, Integer> cache() {
-    return Caffeine.newBuilder().maximumSize(SITES_MAX).expireAfterWrite(REMEMBERED).build();
+    return Caffeine.newBuilder().maximumSize(ENTRIES_MAX).expireAfterWrite(REMEMBERED).build();
   }
 
   /** Returns the maximum number of recipients of one transaction. */
-  public int recipients(String site, int configured) {
-    return least(recipients, site, configured);
+  public int recipients(String site, String messageId, int configured) {
+    return least(recipientsOfMessage, key(site, messageId), least(recipients, site, configured));
+  }
+
+  private static String key(String site, String messageId) {
+    return messageId + " " + site;
   }
 
   /** Returns the maximum number of messages over one connection. */
@@ -40,6 +45,11 @@ public final class LearnedLimits {
   /** Records that the site accepts at most this number of recipients in one transaction. */
   void learnRecipients(String site, int most) {
     learn(recipients, "recipients_per_transaction", site, most);
+  }
+
+  /** Records a number of recipients per transaction that applies to one message only. */
+  void limitMessage(String site, String messageId, int most) {
+    recipientsOfMessage.asMap().merge(key(site, messageId), most, Math::min);
   }
 
   /** Records that the site accepts at most this number of messages over one connection. */

@@ -553,8 +553,8 @@ public final class SmtpTransaction<R extends Recipient>
     SmtpReply reply = limitReply.orElseThrow();
     List<R> some = List.copyOf(beyondLimit);
     beyondLimit.clear();
-    if (!accepted.isEmpty() && limit(reply) != HostLimit.DOMAINS && mayConcernSite(reply)) {
-      context.limits().learnRecipients(site, accepted.size());
+    if (!accepted.isEmpty() && limit(reply) != HostLimit.DOMAINS) {
+      learnRecipients(reply, accepted.size());
     }
     if (!accepted.isEmpty() || decided) {
       for (R recipient : some) {
@@ -626,7 +626,7 @@ public final class SmtpTransaction<R extends Recipient>
     if (accepted.size() < 2 || !limit(reply).isOfTransaction()) {
       return false;
     }
-    context.limits().learnRecipients(site, accepted.size() / 2);
+    learnRecipients(reply, accepted.size() / 2);
     for (R recipient : accepted) {
       if (recipient.mayWaitForAnotherTransaction()) {
         retries.add(recipient);
@@ -697,6 +697,23 @@ public final class SmtpTransaction<R extends Recipient>
     return connection.classify(reply).scope() != Classification.Scope.DELIVERY;
   }
 
+  private void learnRecipients(SmtpReply reply, int most) {
+    if (mayConcernSite(reply)) {
+      context.limits().learnRecipients(site, most);
+    } else {
+      // The limit may be real, and the message would then be refused again and again.
+      context.limits().limitMessage(site, recipients.getFirst().claim().messageId(), most);
+    }
+  }
+
+  /** Learns the limit of a connection, unless a recipient may be the reason for its end. */
+  private void learnMessages(SmtpReply reply) {
+    boolean afterRecipient = decided || reply.context().stage() == ReplyContext.Stage.RCPT;
+    if (mayConcernSite(reply) && (!afterRecipient || limit(reply) != HostLimit.NONE)) {
+      context.limits().learnMessages(site, messagesBefore);
+    }
+  }
+
   private HostLimit limit(SmtpReply reply) {
     return reply.code() < 400 ? HostLimit.NONE : connection.classify(reply).limit();
   }
@@ -727,9 +744,8 @@ public final class SmtpTransaction<R extends Recipient>
   private void useAnotherConnection(List<R> affected, SmtpReply reply) {
     exhausted = true;
     boolean isKnownLimit = !mayBeLimit(reply) || reply.code() == BAD_SEQUENCE;
-    if (((!wasIdle && isKnownLimit) || limit(reply) == HostLimit.MESSAGES)
-        && mayConcernSite(reply)) {
-      context.limits().learnMessages(site, messagesBefore);
+    if ((!wasIdle && isKnownLimit) || limit(reply) == HostLimit.MESSAGES) {
+      learnMessages(reply);
     }
     for (R recipient : affected) {
       if (recipient.mayRetryOnNewConnection()) {
@@ -982,14 +998,15 @@ public final class SmtpTransaction<R extends Recipient>
             && lastReply.filter(reply -> limit(reply).isOfTransaction()).isEmpty())) {
       return false;
     }
+    SmtpReply reply = limitReply.or(() -> lastReply).orElseThrow();
     boolean all = repliesRead > recipients.size();
     if (all && limitReply.isEmpty()) {
       if (accepted.size() < 2) {
         return false;
       }
-      context.limits().learnRecipients(site, accepted.size() / 2);
-    } else if (limit(limitReply.or(() -> lastReply).orElseThrow()) != HostLimit.DOMAINS) {
-      context.limits().learnRecipients(site, accepted.size());
+      learnRecipients(reply, accepted.size() / 2);
+    } else if (limit(reply) != HostLimit.DOMAINS) {
+      learnRecipients(reply, accepted.size());
     }
     return true;
   }
@@ -1007,7 +1024,7 @@ public final class SmtpTransaction<R extends Recipient>
       return false;
     }
     if (was == State.ENVELOPE && (!wasIdle || limit(reason) == HostLimit.MESSAGES)) {
-      context.limits().learnMessages(site, messagesBefore);
+      learnMessages(refusal.orElse(reason));
     }
     return true;
   }
