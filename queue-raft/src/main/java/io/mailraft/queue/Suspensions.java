@@ -15,7 +15,6 @@ import io.mailraft.queue.raft.ApplyResult;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +40,14 @@ public final class Suspensions {
    * of suspended sites count.
    */
   static final int TARGETS_MAX = 20_000;
+
+  /**
+   * Limit of the characters of active suspensions, because each status response has all of them.
+   */
+  private static final int LISTED_CHARS_MAX = 1_000_000;
+
+  /** Characters that a suspension counts in addition to its texts. */
+  private static final int LISTED_CHARS_EACH = 100;
 
   /** Time after which an ended suspension is forgotten. Mail has expired by then. */
   private static final Duration ENDED_KEPT = Duration.ofDays(30);
@@ -83,9 +90,7 @@ public final class Suspensions {
    * were suspended with their site are left out.
    */
   public Map<SuspensionTarget, Suspension> active() {
-    Map<SuspensionTarget, Suspension> active =
-        new TreeMap<>(
-            Comparator.comparing(SuspensionTarget::kind).thenComparing(SuspensionTarget::name));
+    Map<SuspensionTarget, Suspension> active = new TreeMap<>();
     ClusterState state = stateMachine.current();
     state
         .suspensions()
@@ -130,7 +135,26 @@ public final class Suspensions {
                       .setUntilMillis(untilMillis))
               .build());
     }
+    if (listedChars() >= LISTED_CHARS_MAX) {
+      throw new QueueException(
+          Reason.INVALID,
+          "limit of "
+              + LISTED_CHARS_MAX
+              + " characters of active suspensions reached; resume some, or suspend a zone instead");
+    }
     return put(target, new Suspension(author, reason, clock.millis(), untilMillis, 0, ""));
+  }
+
+  private int listedChars() {
+    return stateMachine.current().targets().all().entrySet().stream()
+        .filter(entry -> entry.getValue().isActive() && entry.getValue().site().isEmpty())
+        .mapToInt(
+            entry ->
+                LISTED_CHARS_EACH
+                    + entry.getKey().name().length()
+                    + entry.getValue().author().length()
+                    + entry.getValue().reason().length())
+        .sum();
   }
 
   private boolean put(SuspensionTarget target, Suspension order) throws QueueException {

@@ -81,6 +81,32 @@ class SuspensionsTest {
   }
 
   @Test
+  void i13_the_texts_of_active_suspensions_have_a_limit() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      cluster.startAll();
+      Suspensions suspensions = cluster.queue("n1").suspensions();
+      String reason = "r".repeat(700);
+      assertThat(suspensions.suspend(DOMAIN, "ann", reason, 0)).isTrue();
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 1_000; i++) {
+                  SuspensionTarget account = new SuspensionTarget(Kind.ACCOUNT, "a".repeat(99) + i);
+                  suspensions.suspend(account, "a".repeat(200), reason, 0);
+                }
+              })
+          .hasMessageContaining("1000000 characters");
+      assertThat(suspensions.suspend(new SuspensionTarget(Kind.ZONE, "default"), "ann", "asked", 0))
+          .isTrue();
+      assertThat(suspensions.resume(DOMAIN, "ann", "settled")).isTrue();
+      assertThat(
+              suspensions.resume(
+                  new SuspensionTarget(Kind.ACCOUNT, "a".repeat(99) + 0), "ann", "settled"))
+          .isTrue();
+      assertThat(suspensions.suspend(ACCOUNT, "ann", "complaints", 0)).isTrue();
+    }
+  }
+
+  @Test
   void i10_a_suspension_ends_by_itself_and_that_of_a_site_with_its_domains() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
       cluster.startAll();

@@ -3,6 +3,8 @@ package io.mailraft.queue.control;
 import io.mailraft.config.SitePattern;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +30,8 @@ public final class SuspendedTargets {
    * @param all active and ended suspensions
    */
   public SuspendedTargets(Map<SuspensionTarget, Suspension> all) {
-    this.all = Map.copyOf(all);
+    // Map.copyOf needs quadratic time for names with the same hash.
+    this.all = Collections.unmodifiableMap(new HashMap<>(all));
     this.sites =
         all.entrySet().stream()
             .filter(entry -> entry.getKey().kind() == Kind.SITE && entry.getValue().isActive())

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param name name of the zone or account; domain as an A-label; MX host, or {@code *.} and a
  *     domain; address of the source
  */
-public record SuspensionTarget(Kind kind, String name) {
+public record SuspensionTarget(Kind kind, String name) implements Comparable<SuspensionTarget> {
 
   /** Kind of a target. */
   public enum Kind {
@@ -47,6 +47,12 @@ public record SuspensionTarget(Kind kind, String name) {
         ? Optional.empty()
         : Kind.of(key.substring(0, slash))
             .map(kind -> new SuspensionTarget(kind, key.substring(slash + 1)));
+  }
+
+  /** Orders by kind and name. This also keeps hash maps fast if names have the same hash (I13). */
+  @Override
+  public int compareTo(SuspensionTarget other) {
+    return kind == other.kind ? name.compareTo(other.name) : kind.compareTo(other.kind);
   }
 
   @Override
