@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
 final class KeyFilter implements KeyValueTable.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KeyFilter.class);
   private static final int CAPACITY_MIN = 1 << 16;
-  private static final int CAPACITY_MAX = 100_000_000;
+
+  /** Limits a filter to about 4 % of the heap. With more keys, more mail needs a read from disk. */
+  private static final int CAPACITY_MAX =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 32, CAPACITY_MIN, 100_000_000);
 
   private final Function<String, List<String>> pages;
   private final AtomicBoolean building = new AtomicBoolean();
@@ -88,8 +91,8 @@ final class KeyFilter implements KeyValueTable.Listener {
     try {
       long[] count = {0};
       forEachPage(page -> count[0] += page.size());
-      int capacity = Math.clamp(2 * count[0], CAPACITY_MIN, CAPACITY_MAX);
-      BloomFilter filter = new BloomFilter(capacity);
+      long capacity = Math.max(2 * count[0], CAPACITY_MIN);
+      BloomFilter filter = new BloomFilter((int) Math.min(capacity, CAPACITY_MAX));
       long before;
       synchronized (this) {
         next = Optional.of(filter);

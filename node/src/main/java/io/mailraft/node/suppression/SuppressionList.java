@@ -26,6 +26,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -198,6 +199,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
 
   /**
    * Returns the entries of all accounts that apply to an address, including those that have ended.
+   * The result ends at the size of a page. Entries for all mail come first.
    *
    * @param text address or domain
    * @return empty if the text is neither
@@ -206,22 +208,39 @@ public final class SuppressionList implements KeyValueTable.Listener {
     return SuppressedAddress.of(text).map(this::ofAllAccounts);
   }
 
+  /**
+   * Returns the entries of one account that apply to an address, like {@link #covering(String)}.
+   */
+  public Optional<List<SuppressionEntry>> covering(String text, String account) {
+    return SuppressedAddress.of(text).map(address -> ofAccount(address, account));
+  }
+
+  private List<SuppressionEntry> ofAccount(String address, String account) {
+    return Stream.of(address, SuppressedAddress.domainOf(address))
+        .distinct()
+        .flatMap(each -> get(account, each).stream())
+        .toList();
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // Reads from disk do not let other virtual threads run.
   private List<SuppressionEntry> ofAllAccounts(String address) {
     List<SuppressionEntry> found = new ArrayList<>();
-    String domain = SuppressedAddress.domainOf(address);
     String after = "";
-    while (true) {
+    int bytes = 0;
+    while (bytes < PAGE_BYTES_MAX) {
       List<KeyValueTable.Row> first = entries.get().list(NAMESPACE, "", after, 1);
       if (first.isEmpty()) {
         return found;
       }
       String account = entry(first.getFirst()).account();
-      get(account, address).ifPresent(found::add);
-      if (!domain.equals(address)) {
-        get(account, domain).ifPresent(found::add);
+      for (SuppressionEntry entry : ofAccount(address, account)) {
+        found.add(entry);
+        bytes += entry.toProto().getSerializedSize();
       }
       after = account + AFTER_SEPARATOR;
+      Thread.yield();
     }
+    return found;
   }
 
   /**

@@ -280,6 +280,20 @@ class SuppressionListTest {
   }
 
   @Test
+  void i13_the_search_in_all_accounts_ends_at_the_size_of_a_page() throws Exception {
+    String text = "\u20ac".repeat(SuppressionList.TEXT_CHARS_MAX);
+    Suppression large = entry("many.example").toBuilder().setReason(text).setSource(text).build();
+    List<Suppression> entries =
+        IntStream.range(0, 2_000)
+            .mapToObj(i -> large.toBuilder().setAccount("many" + i).build())
+            .toList();
+    assertThat(list.add(entries).count()).isEqualTo(2_000);
+    assertThat(list.covering("a@many.example").orElseThrow().size()).isBetween(1_000, 1_999);
+    assertThat(list.covering("a@many.example", "many999").orElseThrow()).hasSize(1);
+    assertThat(list.remove(entries).count()).isEqualTo(2_000);
+  }
+
+  @Test
   void i13_the_limit_holds_if_several_nodes_add_at_once() throws Exception {
     List<Callable<SuppressionList.Changed>> writers = new ArrayList<>();
     for (int i = 0; i < 8; i++) {

@@ -105,13 +105,9 @@ final class SuppressionEndpoints {
 
   private List<SuppressionEntry> covering(String address, Optional<String> account)
       throws JsonInputException {
-    return access
-        .list()
-        .covering(address)
-        .orElseThrow(() -> QueryParameters.invalid("address", "must be an address or a domain"))
-        .stream()
-        .filter(entry -> account.isEmpty() || entry.account().equals(account.get()))
-        .toList();
+    SuppressionList list = access.list();
+    return (account.isPresent() ? list.covering(address, account.get()) : list.covering(address))
+        .orElseThrow(() -> QueryParameters.invalid("address", "must be an address or a domain"));
   }
 
   private String cursor(QueryParameters parameters) throws JsonInputException {
