@@ -118,6 +118,14 @@ class SlowReadersTest {
   }
 
   @Test
+  void i13_requests_with_invalid_json_release_their_memory_and_their_place() throws Exception {
+    for (int i = 0; i < 600; i++) {
+      BodyPublisher body = BodyPublishers.ofString("{" + "x".repeat(i < 100 ? 30_000 : 1));
+      assertThat(post("/v1/admin/route", "application/json", body).statusCode()).isEqualTo(400);
+    }
+  }
+
+  @Test
   void i13_the_header_for_a_domain_check_has_a_limit() throws Exception {
     String header = Base64.getEncoder().encodeToString("a:\n".repeat(400_000).getBytes(UTF_8));
     BodyPublisher body = BodyPublishers.ofString("{\"header\":\"" + header + "\"}");

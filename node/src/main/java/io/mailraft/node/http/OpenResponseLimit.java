@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.node.auth.ClientNetwork;
+import io.mailraft.node.http.server.RequestEnd;
 import io.mailraft.node.http.server.RequestLimiter;
 
 /**
@@ -40,7 +41,7 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
       return HttpResponse.of(
           ResponseHeaders.of(HttpStatus.SERVICE_UNAVAILABLE, HttpHeaderNames.RETRY_AFTER, "5"));
     }
-    var _ = context.log().whenComplete().thenRun(() -> responses.release(client));
+    RequestEnd.then(context, () -> responses.release(client));
     return delegate.serve(context, request);
   }
 }

@@ -20,6 +20,7 @@ import io.grpc.Status;
 import io.mailraft.node.auth.Account;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
+import io.mailraft.node.http.server.RequestEnd;
 import io.mailraft.node.http.v1.ProblemDetails;
 import io.mailraft.node.submission.HeapBudget;
 import io.mailraft.node.submission.HeapReservation;
@@ -172,7 +173,7 @@ public final class AdminJsonApi {
       }
     }
     context.setRequestTimeout(TimeoutMode.SET_FROM_NOW, TIMEOUT);
-    var _ = context.log().whenComplete().thenRun(memory::close);
+    RequestEnd.then(context, memory::close);
     HttpRequest limited = request.peekData(new JsonBodyLimit(memory));
     context.updateRequest(limited);
     HttpResponse response =
@@ -207,7 +208,7 @@ public final class AdminJsonApi {
           Status.Code.UNAVAILABLE,
           "the call was made, but the node has no memory for its response now; try again later, or request less");
     }
-    var _ = context.log().whenComplete().thenRun(memory::close);
+    RequestEnd.then(context, memory::close);
     return response.toHttpResponse();
   }
 }
