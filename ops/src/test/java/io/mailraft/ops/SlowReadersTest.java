@@ -2,7 +2,9 @@ package io.mailraft.ops;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
@@ -46,7 +48,8 @@ class SlowReadersTest {
   void start() throws Exception {
     cluster.startAll(ClusterRun.TIMEOUT);
     String added =
-        CommandResult.expect(0, node, "account", "add", "app", "--generate", "--role", "send,read");
+        CommandResult.expect(
+            0, node, "account", "add", "app", "--generate", "--role", "send,read,operate");
     Matcher key = KEY.matcher(added);
     assertThat(key.find()).isTrue();
     authorization = "Bearer " + key.group(1);
@@ -123,6 +126,36 @@ class SlowReadersTest {
       BodyPublisher body = BodyPublishers.ofString("{" + "x".repeat(i < 100 ? 30_000 : 1));
       assertThat(post("/v1/admin/route", "application/json", body).statusCode()).isEqualTo(400);
     }
+  }
+
+  @Test
+  void i13_long_texts_fill_the_heap_neither_in_the_audit_log_nor_in_errors() throws Exception {
+    String text = "\"\u20ac" + "<".repeat(1_900_000) + "\"";
+    for (String body :
+        List.of(
+            "{\"run\":true,\"reason\":" + text + "}",
+            "{\"run\":true,\"selection\":{\"tags\":[" + text + "]}}")) {
+      postWhenFree("/v1/admin/orders", body);
+    }
+    assertThat(postWhenFree("/v1/admin/deliveries", "{\"cursor\":" + text + "}"))
+        .hasSizeLessThan(100_000);
+  }
+
+  /** Posts an invalid request, again while earlier requests still have the memory. */
+  private String postWhenFree(String path, String body) throws Exception {
+    List<HttpResponse<String>> responses = new ArrayList<>();
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the node has memory for the request",
+        () -> {
+          responses.add(
+              assertDoesNotThrow(
+                  () -> post(path, "application/json", BodyPublishers.ofString(body))));
+          return responses.getLast().statusCode() != 503;
+        });
+    assertThat(responses.getLast().statusCode()).isEqualTo(400);
+    assertThat(responses.getLast().body()).doesNotContain("too large for the memory");
+    return responses.getLast().body();
   }
 
   @Test

@@ -75,7 +75,7 @@ public final class AuditEntries implements AuditLog {
             .setTarget(StoredTexts.shortened(change.target(), TARGET_CHARS_MAX))
             .setSettings(StoredTexts.shortened(change.settings(), TEXT_CHARS_MAX))
             .setReason(StoredTexts.shortened(change.reason(), TEXT_CHARS_MAX))
-            .setDetail(StoredTexts.shortened(json(change.detail()), DETAIL_CHARS_MAX))
+            .setDetail(StoredTexts.shortened(json(abridged(change.detail())), DETAIL_CHARS_MAX))
             .setError(StoredTexts.shortened(call.error().orElse(""), TEXT_CHARS_MAX))
             .build());
   }
@@ -237,6 +237,36 @@ public final class AuditEntries implements AuditLog {
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("cannot parse an entry of the audit log", e);
     }
+  }
+
+  /**
+   * Leaves out what cannot be in the detail of an entry. As JSON, a text can grow sixfold (I13).
+   */
+  private static Message abridged(Message request) {
+    Message.Builder copy = request.toBuilder();
+    request.getAllFields().forEach((field, value) -> copy.setField(field, abridgedValue(value)));
+    return copy.build();
+  }
+
+  private static Object abridgedValue(Object value) {
+    return switch (value) {
+      case String text -> StoredTexts.shortened(text, DETAIL_CHARS_MAX);
+      case Message message -> abridged(message);
+      case List<?> elements -> {
+        List<Object> first = new ArrayList<>();
+        int chars = 0;
+        for (int i = 0; i < elements.size() && chars < DETAIL_CHARS_MAX; i++) {
+          Object element = abridgedValue(elements.get(i));
+          first.add(element);
+          chars +=
+              1
+                  + (element instanceof Message message ? json(message) : element.toString())
+                      .length();
+        }
+        yield first;
+      }
+      default -> value;
+    };
   }
 
   private static String json(Message request) {

@@ -9,6 +9,7 @@ import io.mailraft.node.dkim.DkimKeyException;
 import io.mailraft.node.hook.HookException;
 import io.mailraft.node.secrets.SecretsUnavailableException;
 import io.mailraft.queue.QueueException;
+import io.mailraft.queue.shard.StoredTexts;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import java.util.NoSuchElementException;
 import org.slf4j.Logger;
@@ -17,6 +18,9 @@ import org.slf4j.LoggerFactory;
 /** Conversion of exceptions to gRPC statuses, for all methods of the admin API. */
 public final class ErrorStatus {
   private static final Logger LOG = LoggerFactory.getLogger(ErrorStatus.class);
+
+  /** Limit of a description, because it can quote the request (I13). */
+  private static final int TEXT_CHARS_MAX = 30_000;
 
   private ErrorStatus() {}
 
@@ -50,6 +54,14 @@ public final class ErrorStatus {
 
   /** Returns the status for an exception. Logs internal errors. */
   static Status of(Exception thrown) {
+    Status status = complete(thrown);
+    String text = status.getDescription();
+    return text == null
+        ? status
+        : status.withDescription(StoredTexts.shortened(text, TEXT_CHARS_MAX));
+  }
+
+  private static Status complete(Exception thrown) {
     String text = String.valueOf(thrown.getMessage());
     return switch (thrown) {
       case StatusRuntimeException e -> e.getStatus();
