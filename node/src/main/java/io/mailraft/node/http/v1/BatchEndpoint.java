@@ -128,7 +128,9 @@ public final class BatchEndpoint implements BlockingCalls.Call {
       }
       BatchResponse results = format.response(resultSpool, parts.messages().size());
       int templateBytes = parts.template().map(BatchReader.Range::length).orElse(0);
-      if (!memoryLimit.tryAcquireTemplate(templateBytes)) {
+      Optional<HeapReservation> memory =
+          memoryLimit.tryAcquireTemplate(exchange.clientName(), templateBytes);
+      if (memory.isEmpty()) {
         throw new ApiException(
             HttpStatus.SERVICE_UNAVAILABLE,
             "Busy",
@@ -144,7 +146,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
             parts.messages(),
             new Batch(text, template, templateBytes, client, idempotencyKey, results));
       } finally {
-        memoryLimit.releaseTemplate(templateBytes);
+        memory.get().close();
       }
       results.send(exchange);
     }

@@ -1,5 +1,8 @@
 package io.mailraft.node.http.v1;
 
+import io.mailraft.node.submission.HeapBudget;
+import io.mailraft.node.submission.HeapReservation;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -25,7 +28,8 @@ final class BatchMemoryLimiter {
 
   private static final int PERMIT_BYTES = 64 << 10;
 
-  private final Semaphore templates;
+  /** One client can use half of it, which is enough for the largest template. */
+  private final HeapBudget templates;
 
   /** Fair, so that large messages are not starved by small ones. */
   private final Semaphore messages;
@@ -38,7 +42,7 @@ final class BatchMemoryLimiter {
   BatchMemoryLimiter(long bytes) {
     int half =
         (int) (Math.clamp(bytes / 2, messageBytes(Integer.MAX_VALUE), 1L << 40) / PERMIT_BYTES);
-    this.templates = new Semaphore(half);
+    this.templates = new HeapBudget((long) half * PERMIT_BYTES);
     this.messages = new Semaphore(half, true);
     this.messagePermits = half;
   }
@@ -55,10 +59,6 @@ final class BatchMemoryLimiter {
     return MERGE_BYTES + 2 * treeBytes(length);
   }
 
-  private static int templatePermits(int length) {
-    return Math.ceilDiv((int) treeBytes(length), PERMIT_BYTES);
-  }
-
   private int messagePermits(int length) {
     return Math.max(
         (int) Math.ceilDiv(messageBytes(length), (long) PERMIT_BYTES),
@@ -68,14 +68,14 @@ final class BatchMemoryLimiter {
   /**
    * Acquires memory for a template if it is available immediately.
    *
+   * @param client account or network that the memory counts for
    * @param length length of the template's text in bytes; 0 without a template
    */
-  boolean tryAcquireTemplate(int length) {
-    return templates.tryAcquire(templatePermits(length));
-  }
-
-  void releaseTemplate(int length) {
-    templates.release(templatePermits(length));
+  Optional<HeapReservation> tryAcquireTemplate(String client, int length) {
+    HeapReservation memory = templates.share(client);
+    return memory.take(treeBytes(length)) == HeapReservation.Result.TAKEN
+        ? Optional.of(memory)
+        : Optional.empty();
   }
 
   /**

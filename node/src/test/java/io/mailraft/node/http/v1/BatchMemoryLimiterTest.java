@@ -2,6 +2,7 @@ package io.mailraft.node.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.node.submission.HeapReservation;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -14,18 +15,27 @@ class BatchMemoryLimiterTest {
   @Test
   void i9_few_large_or_many_small_templates_fit_into_the_limit() {
     BatchMemoryLimiter limiter = new BatchMemoryLimiter(64 << 20);
+    HeapReservation first = limiter.tryAcquireTemplate("a", LARGE).orElseThrow();
+    assertThat(limiter.tryAcquireTemplate("b", LARGE)).isPresent();
+    assertThat(limiter.tryAcquireTemplate("c", LARGE)).isEmpty();
+    first.close();
     int count = 0;
-    while (limiter.tryAcquireTemplate(LARGE)) {
-      count++;
-    }
-    assertThat(count).isEqualTo(2);
-    limiter.releaseTemplate(LARGE);
-    count = 0;
-    while (limiter.tryAcquireTemplate(SMALL)) {
+    while (limiter.tryAcquireTemplate("client" + count, SMALL).isPresent()) {
       count++;
     }
     assertThat(count).isBetween(100, 400);
-    assertThat(limiter.tryAcquireTemplate(0)).as("a batch without a template").isTrue();
+    assertThat(limiter.tryAcquireTemplate("a", 0)).as("a batch without a template").isPresent();
+  }
+
+  @Test
+  void i13_one_client_leaves_memory_for_the_templates_of_others() {
+    BatchMemoryLimiter limiter = new BatchMemoryLimiter(64 << 20);
+    int count = 0;
+    while (limiter.tryAcquireTemplate("a", SMALL).isPresent()) {
+      count++;
+    }
+    assertThat(count).isGreaterThan(100);
+    assertThat(limiter.tryAcquireTemplate("b", LARGE)).isPresent();
   }
 
   @Test
@@ -56,6 +66,6 @@ class BatchMemoryLimiterTest {
     BatchMemoryLimiter limiter = new BatchMemoryLimiter(1);
     limiter.acquireMessage(Integer.MAX_VALUE);
     limiter.releaseMessage(Integer.MAX_VALUE);
-    assertThat(limiter.tryAcquireTemplate(Integer.MAX_VALUE)).isTrue();
+    assertThat(limiter.tryAcquireTemplate("a", Integer.MAX_VALUE)).isPresent();
   }
 }
