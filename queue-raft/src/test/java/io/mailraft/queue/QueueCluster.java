@@ -52,6 +52,7 @@ final class QueueCluster implements AutoCloseable {
   private final Map<String, Sink> sinks = new LinkedHashMap<>();
   private final AtomicLong skippedMillis = new AtomicLong();
   private Duration submitTimeout = Duration.ofSeconds(20);
+  private Duration leaseTerm = LEASE_TERM;
   private Duration uploadTimeout = Duration.ofMinutes(10);
   private Duration expireAfter = Duration.ofDays(2);
   private long snapshotLogBytes = 64 << 20;
@@ -78,6 +79,11 @@ final class QueueCluster implements AutoCloseable {
    */
   QueueCluster replicas(int number) {
     replicas = number;
+    return this;
+  }
+
+  QueueCluster leaseTerm(Duration term) {
+    leaseTerm = term;
     return this;
   }
 
@@ -178,7 +184,7 @@ final class QueueCluster implements AutoCloseable {
             Optional.empty(),
             directory.resolve("cluster.secret"),
             ELECTION,
-            LEASE_TERM),
+            leaseTerm),
         new QueueConfig(
             submitTimeout,
             uploadTimeout,

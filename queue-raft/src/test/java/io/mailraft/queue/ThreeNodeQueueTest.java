@@ -228,7 +228,9 @@ class ThreeNodeQueueTest {
   @Test
   void i6_outcomes_that_did_not_reach_the_shard_are_reported_by_the_next_process()
       throws Exception {
-    try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
+    // The next process has one lease term for its report, including the elections of all groups.
+    try (QueueCluster cluster =
+        new QueueCluster(directory, 3, 1).leaseTerm(Duration.ofSeconds(30))) {
       cluster.startAll();
       List<MessageId> ids = new ArrayList<>();
       for (int i = 0; i < 30; i++) {
