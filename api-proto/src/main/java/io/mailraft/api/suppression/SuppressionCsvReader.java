@@ -199,9 +199,13 @@ public final class SuppressionCsvReader implements AutoCloseable {
     boolean hasOffset =
         iso.endsWith("Z")
             || Math.max(iso.lastIndexOf('+'), iso.lastIndexOf('-')) > iso.indexOf('T');
-    return hasOffset
-        ? Instant.parse(iso).toEpochMilli()
-        : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC).toEpochMilli();
+    Instant time =
+        hasOffset ? Instant.parse(iso) : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
+    try {
+      return time.toEpochMilli();
+    } catch (ArithmeticException e) {
+      throw new DateTimeException("the year is out of range: " + text, e);
+    }
   }
 
   @Override

@@ -419,7 +419,11 @@ final class ForeignParsers {
             .refusesWith(InvalidCsvException.class)
             .example("address,since\na@example.com,2026-01-31T12:00:00Z\n")
             .special("\",\n\r@ +", "…", "address,until\na@example.com,…")
-            .shapes("«a@b.c\n»", "«address,»\n«,»", "address,since\n«a,b\n»"),
+            .shapes(
+                "«a@b.c\n»",
+                "«address,»\n«,»",
+                "address,since\n«a,b\n»",
+                "address,until\n«a@b.c,-999999999-01-01T00:00:00Z\n»"),
         ofText("list-cursor", CursorParsers::listCursor)
             .covers("ListCursor")
             .refusesWith(IllegalArgumentException.class)
