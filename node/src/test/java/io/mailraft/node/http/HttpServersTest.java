@@ -21,7 +21,9 @@ import io.mailraft.node.auth.ListenerSecurity;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -29,6 +31,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BrokenBarrierException;
@@ -48,6 +51,8 @@ import org.junit.jupiter.api.Test;
 class HttpServersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOOPBACK = "127.0.0.1";
+  private static final String SETTINGS = "000000040000000000";
+  private static final String PING = "0000080600000000000102030405060708";
   private static final BindableService NO_SERVICE = new AdminGrpc.AdminImplBase() {};
 
   private static final AdminToken TOKEN = new AdminToken();
@@ -84,6 +89,52 @@ class HttpServersTest {
                   .build(),
               HttpResponse.BodyHandlers.discarding())
           .statusCode();
+    }
+  }
+
+  /** Opens an HTTP/2 connection, with its preface and empty settings. */
+  private static Socket http2(int port) throws IOException {
+    Socket socket = new Socket();
+    socket.setReceiveBufferSize(4096);
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
+    socket.connect(new InetSocketAddress(LOOPBACK, port));
+    OutputStream output = socket.getOutputStream();
+    output.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+    output.write(HexFormat.of().parseHex(SETTINGS));
+    return socket;
+  }
+
+  @Test
+  void i13_a_client_that_reads_no_acknowledgements_of_http2_is_disconnected() throws Exception {
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK)) {
+      for (int port : List.of(servers.httpPort(), servers.adminPort())) {
+        for (String frame : List.of(PING, SETTINGS)) {
+          byte[] frames = HexFormat.of().parseHex(frame.repeat(1000));
+          try (Socket socket = http2(port)) {
+            assertThatThrownBy(
+                    () -> {
+                      // More than the buffers of both sockets can take.
+                      for (int sent = 0; sent < 16 << 20; sent += frames.length) {
+                        socket.getOutputStream().write(frames);
+                      }
+                    })
+                .isInstanceOf(IOException.class);
+          }
+        }
+      }
+      assertThat(status(servers, "/healthz")).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void a_client_that_reads_the_acknowledgements_can_send_any_number_of_pings() throws Exception {
+    byte[] pings = HexFormat.of().parseHex(PING.repeat(100));
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK);
+        Socket socket = http2(servers.httpPort())) {
+      for (int i = 0; i < 30; i++) {
+        socket.getOutputStream().write(pings);
+        assertThat(socket.getInputStream().readNBytes(pings.length)).hasSameSizeAs(pings);
+      }
     }
   }
 
