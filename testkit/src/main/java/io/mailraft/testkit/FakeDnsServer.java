@@ -129,6 +129,11 @@ public final class FakeDnsServer implements AutoCloseable {
     for (int from = 0; from < text.length(); from += STRING_CHARS_MAX) {
       strings.add(text.substring(from, Math.min(text.length(), from + STRING_CHARS_MAX)));
     }
+    return txt(name, strings);
+  }
+
+  /** Adds a TXT record with these strings. */
+  public FakeDnsServer txt(String name, List<String> strings) {
     return add(new TXTRecord(name(name), DClass.IN, ttlSeconds, strings));
   }
 

@@ -60,6 +60,9 @@ public final class DnsResolver {
   private static final int ANSWER_BYTES = 300;
   private static final int RECORD_BYTES = 250;
 
+  /** Each string of a TXT record is an array, and a record can have 65,000 empty ones. */
+  private static final int STRING_BYTES = 32;
+
   private static final int ROUNDS_MAX = 2;
 
   /** Result of a lookup. */
@@ -279,10 +282,13 @@ public final class DnsResolver {
   private static int heapBytes(Answer answer) {
     return ANSWER_BYTES
         + (answer instanceof Answer.Found found
-            ? found.records().stream()
-                .mapToInt(record -> RECORD_BYTES + record.rdataToWireCanonical().length)
-                .sum()
+            ? found.records().stream().mapToInt(DnsResolver::recordBytes).sum()
             : 0);
+  }
+
+  private static int recordBytes(Record record) {
+    int strings = record instanceof TXTRecord text ? text.getStringsAsByteArrays().size() : 0;
+    return RECORD_BYTES + record.rdataToWireCanonical().length + strings * STRING_BYTES;
   }
 
   private static Answer failed(Question question, Throwable thrown) {

@@ -8,6 +8,7 @@ import io.mailraft.testkit.FakeDnsServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -130,6 +131,28 @@ final class DnsResolverTest {
                   .send(Message.newQuery(question))
                   .getSection(Section.ANSWER))
           .hasSize(LimitingResolver.RECORDS_MAX);
+    }
+  }
+
+  @Test
+  void i13_each_string_of_a_text_record_counts_towards_the_limit_of_the_cache() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      List<String> strings = Collections.nCopies(60_000, "");
+      DnsResolver resolver = resolver(server);
+      for (int i = 0; i < 40; i++) {
+        String name = i + ".example.com";
+        server.txt(name, strings);
+        assertThat(resolver.lookup(name, Type.TXT).join())
+            .isInstanceOf(DnsResolver.Answer.Found.class);
+        server.forget(name);
+      }
+      assertThat(
+              IntStream.range(0, 40)
+                  .mapToObj(i -> resolver.lookup(i + ".example.com", Type.TXT).join())
+                  .filter(DnsResolver.Answer.Found.class::isInstance)
+                  .count())
+          .as("answers that need 1.2 MB of heap in a cache of 32 MiB")
+          .isBetween(1L, 27L);
     }
   }
 
