@@ -13,6 +13,7 @@ import io.netty.handler.ssl.ApplicationProtocolNegotiationHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BooleanSupplier;
 
 /**
  * Filter that rejects HTTP/1 requests whose length or host is ambiguous (RFC 9112 11.2). A proxy in
@@ -45,6 +46,8 @@ final class FramingCheck extends ByteToMessageDecoder {
       Pattern.compile("([0-9A-Fa-f]{1,15})[ \\t]*(;[^\"\\x00-\\x08\\x0a-\\x1f\\x7f]*)?");
   private static final byte[] BAD_HEAD = ascii("GET / HTTP/1.1\r\n: ambiguous\r\n\r\n");
   private static final byte[] BAD_CHUNK = ascii("ambiguous\r\n");
+
+  private final BooleanSupplier admitsRequest;
 
   private State state = State.HEAD;
 
@@ -123,13 +126,22 @@ final class FramingCheck extends ByteToMessageDecoder {
     }
   }
 
-  /** Adds the check to the pipeline of a new connection. */
+  /**
+   * @param admitsRequest called for each request; the connection closes if it returns false
+   */
+  FramingCheck(BooleanSupplier admitsRequest) {
+    this.admitsRequest = admitsRequest;
+  }
+
+  /** Adds the check and a {@link PipeliningLimit} to the pipeline of a new connection. */
   static void addTo(ChannelPipeline pipeline) {
     var negotiation = pipeline.context(ApplicationProtocolNegotiationHandler.class);
+    PipeliningLimit limit = new PipeliningLimit();
     if (negotiation == null) {
-      pipeline.addFirst(new FramingCheck());
+      pipeline.addFirst(limit, new FramingCheck(limit::admit));
     } else {
-      pipeline.addBefore(negotiation.name(), null, new FramingCheck());
+      pipeline.addBefore(negotiation.name(), null, limit);
+      pipeline.addBefore(negotiation.name(), null, new FramingCheck(limit::admit));
     }
   }
 
@@ -183,7 +195,7 @@ final class FramingCheck extends ByteToMessageDecoder {
         return;
       }
       if (line.isEmpty()) {
-        endHead(in, out);
+        endHead(context, in, out);
         return;
       }
       if (line.regionMatches(true, 0, UPGRADE, 0, UPGRADE.length())) {
@@ -205,9 +217,16 @@ final class FramingCheck extends ByteToMessageDecoder {
     return end;
   }
 
-  private void endHead(ByteBuf in, List<Object> out) {
+  private void endHead(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (!head.isComplete()) {
       reject(in, out, BAD_HEAD);
+      return;
+    }
+    if (!admitsRequest.getAsBoolean()) {
+      state = State.REJECTED;
+      in.skipBytes(in.readableBytes());
+      // Skips the handlers of HTTP and TLS, which would wait until the client reads.
+      var _ = context.pipeline().firstContext().close();
       return;
     }
     out.add(in.readRetainedSlice(checked));

@@ -19,7 +19,7 @@ public final class HttpParsers {
 
   /** Passes the bytes in small pieces, as a slow client does. */
   public static boolean framing(byte[] input) {
-    EmbeddedChannel channel = new EmbeddedChannel(new FramingCheck());
+    EmbeddedChannel channel = new EmbeddedChannel(new FramingCheck(() -> true));
     for (int i = 0; i < input.length; i += PIECE_BYTES) {
       channel.writeInbound(
           Unpooled.copiedBuffer(input, i, Math.min(PIECE_BYTES, input.length - i)));

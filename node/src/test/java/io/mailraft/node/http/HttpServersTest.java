@@ -25,6 +25,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -52,6 +53,7 @@ class HttpServersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOOPBACK = "127.0.0.1";
   private static final String SETTINGS = "000000040000000000";
+  private static final String HEALTH_REQUEST = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";
   private static final String PING = "0000080600000000000102030405060708";
   private static final BindableService NO_SERVICE = new AdminGrpc.AdminImplBase() {};
 
@@ -123,6 +125,50 @@ class HttpServersTest {
         }
       }
       assertThat(status(servers, "/healthz")).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void i13_a_client_that_pipelines_requests_and_reads_nothing_is_disconnected() throws Exception {
+    byte[] requests = HEALTH_REQUEST.repeat(500).getBytes(StandardCharsets.US_ASCII);
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK);
+        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      socket.getOutputStream().write(requests);
+      assertThat(healthAnswers(socket, 500)).isLessThan(500);
+      assertThat(status(servers, "/healthz")).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void a_client_that_reads_its_responses_can_pipeline_again_and_again() throws Exception {
+    int count = PipeliningLimit.UNANSWERED_MAX;
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK);
+        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      for (int round = 0; round < 20; round++) {
+        socket
+            .getOutputStream()
+            .write(HEALTH_REQUEST.repeat(count).getBytes(StandardCharsets.US_ASCII));
+        assertThat(healthAnswers(socket, count)).isEqualTo(count);
+      }
+    }
+  }
+
+  /** Reads answers of /healthz until the connection ends, and returns their number. */
+  private static int healthAnswers(Socket socket, int max) throws IOException {
+    int answers = 0;
+    StringBuilder text = new StringBuilder();
+    try {
+      for (int next; answers < max && (next = socket.getInputStream().read()) >= 0; ) {
+        if (text.append((char) next).toString().endsWith("\r\n\r\nalive\n")) {
+          answers++;
+          text.setLength(0);
+        }
+      }
+      return answers;
+    } catch (SocketException reset) {
+      return answers;
     }
   }
 
