@@ -176,6 +176,33 @@ final class TlsPolicyTest {
   }
 
   @Test
+  void i13_certificates_with_very_many_paths_are_refused() throws Exception {
+    announcePolicy("strict.example");
+    policies.policy("strict.example", ENFORCE);
+    dns.mx("strict.example", 10, MX);
+    TestAuthority unknown = TestAuthority.create("unknown");
+    try (SmtpSink sink = sink(unknown.issueThrough(2, 4, 0, MX));
+        Rig rig = rig(sink).start()) {
+      assertDeferred(deliver(rig, "strict.example"), "more than 2 certificates for one subject");
+    }
+  }
+
+  @Test
+  void i13_certificates_with_a_huge_tree_of_policies_are_refused() throws Exception {
+    dns.signed("to.example", "host.example");
+    try (SmtpSink sink = sink(authority.issueThrough(3, 2, 2, MX));
+        Rig rig = rig(sink).start()) {
+      tlsa(2, 0, authority.certificate());
+      assertDelivered(deliver(rig, "to.example"), "DANE", MX);
+    }
+    try (SmtpSink sink = sink(authority.issueThrough(5, 1, 100, MX));
+        Rig rig = rig(sink).start()) {
+      tlsa(2, 0, authority.certificate());
+      assertDeferred(deliver(rig, "to.example"), "too many policies");
+    }
+  }
+
+  @Test
   void dane_never_uses_clear_text() throws Exception {
     SinkScript stripped =
         SinkScript.at(SessionStage.EHLO, SinkAction.reply("250-sink.example\n250 SIZE 0"));

@@ -19,6 +19,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -51,6 +52,8 @@ public final class TestAuthority {
   private static final byte[] COMMON_NAME = HexFormat.of().parseHex("0603550403");
   private static final byte[] ALTERNATIVE_NAME = HexFormat.of().parseHex("0603551d11");
   private static final byte[] BASIC_CONSTRAINTS = HexFormat.of().parseHex("0603551d13");
+  private static final byte[] POLICIES = HexFormat.of().parseHex("0603551d20");
+  private static final byte[] POLICY = HexFormat.of().parseHex("06028837");
   private static final byte[] ECDSA_WITH_SHA256 =
       HexFormat.of().parseHex("300a06082a8648ce3d040302");
   private static final DateTimeFormatter TIME =
@@ -124,13 +127,56 @@ public final class TestAuthority {
               pair,
               BEGINNING,
               end,
-              Arrays.stream(dnsNames)
-                  .map(dnsName -> der(DNS_NAME, ascii(dnsName)))
-                  .toArray(byte[][]::new)),
+              Arrays.stream(dnsNames).map(TestAuthority::dnsName).toArray(byte[][]::new)),
           certificate);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot create a certificate", e);
     }
+  }
+
+  /**
+   * Issues a certificate through authorities that each have another one above them. The server
+   * sends all certificates.
+   *
+   * @param levels number of authorities between this one and the server
+   * @param copies number of different certificates of each of these authorities
+   * @param policies number of times that each certificate lists the same policy
+   */
+  public Server issueThrough(int levels, int copies, int policies, String dnsName)
+      throws IOException {
+    byte[][] listed = new byte[policies][];
+    Arrays.fill(listed, der(SEQUENCE, POLICY));
+    byte[] more =
+        policies == 0
+            ? new byte[0]
+            : der(SEQUENCE, POLICIES, der(OCTET_STRING, der(SEQUENCE, listed)));
+    try {
+      List<X509Certificate> chain = new ArrayList<>(List.of(certificate));
+      String issuer = name;
+      KeyPair issuerPair = pair;
+      for (int level = 0; level < levels; level++) {
+        KeyPair own = keyPair();
+        String subject = "level " + level;
+        for (int copy = 0; copy < copies; copy++) {
+          byte[] extensions = concat(extension(), extension(dnsName("c" + copy)), more);
+          chain.addFirst(
+              signed(subject, own.getPublic(), issuer, issuerPair, BEGINNING, END, extensions));
+        }
+        issuer = subject;
+        issuerPair = own;
+      }
+      KeyPair own = keyPair();
+      byte[] extensions = extension(dnsName(dnsName));
+      chain.addFirst(
+          signed("server", own.getPublic(), issuer, issuerPair, BEGINNING, END, extensions));
+      return server(own, chain.toArray(X509Certificate[]::new));
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot create a certificate", e);
+    }
+  }
+
+  private static byte[] dnsName(String name) {
+    return der(DNS_NAME, ascii(name));
   }
 
   /** Issues a certificate for IP addresses, with which a process can be server and client. */
@@ -184,7 +230,8 @@ public final class TestAuthority {
 
   private static Server server(KeyPair pair, X509Certificate... chain) throws IOException {
     try {
-      KeyStore store = KeyStore.getInstance("PKCS12");
+      // Unlike PKCS12, this type accepts chains in any order.
+      KeyStore store = KeyStore.getInstance("JKS");
       store.load(null, NO_PASSWORD);
       store.setKeyEntry("server", pair.getPrivate(), NO_PASSWORD, chain);
       KeyManagerFactory keys =
@@ -212,14 +259,29 @@ public final class TestAuthority {
       Instant end,
       byte[]... names)
       throws GeneralSecurityException {
-    byte[] extension =
-        names.length == 0
-            ? der(
-                SEQUENCE,
-                BASIC_CONSTRAINTS,
-                der(BOOLEAN, TRUE),
-                der(OCTET_STRING, der(SEQUENCE, der(BOOLEAN, TRUE))))
-            : der(SEQUENCE, ALTERNATIVE_NAME, der(OCTET_STRING, der(SEQUENCE, names)));
+    return signed(subject, key, issuer, issuerPair, start, end, extension(names));
+  }
+
+  /** Returns the extension with the names of a server, or without names that of an authority. */
+  private static byte[] extension(byte[]... names) {
+    return names.length == 0
+        ? der(
+            SEQUENCE,
+            BASIC_CONSTRAINTS,
+            der(BOOLEAN, TRUE),
+            der(OCTET_STRING, der(SEQUENCE, der(BOOLEAN, TRUE))))
+        : der(SEQUENCE, ALTERNATIVE_NAME, der(OCTET_STRING, der(SEQUENCE, names)));
+  }
+
+  private static X509Certificate signed(
+      String subject,
+      PublicKey key,
+      String issuer,
+      KeyPair issuerPair,
+      Instant start,
+      Instant end,
+      byte[] extensions)
+      throws GeneralSecurityException {
     byte[] tbsCertificate =
         der(
             SEQUENCE,
@@ -233,7 +295,7 @@ public final class TestAuthority {
                 der(GENERALIZED_TIME, ascii(TIME.format(end)))),
             commonName(subject),
             key.getEncoded(),
-            der(EXTENSIONS, der(SEQUENCE, extension)));
+            der(EXTENSIONS, der(SEQUENCE, extensions)));
     Signature signature = Signature.getInstance("SHA256withECDSA");
     signature.initSign(issuerPair.getPrivate());
     signature.update(tbsCertificate);
@@ -261,14 +323,19 @@ public final class TestAuthority {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static byte[] der(int tag, byte[]... parts) {
-    ByteArrayOutputStream inner = new ByteArrayOutputStream();
+  private static byte[] concat(byte[]... parts) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (byte[] part : parts) {
-      inner.writeBytes(part);
+      all.writeBytes(part);
     }
+    return all.toByteArray();
+  }
+
+  private static byte[] der(int tag, byte[]... parts) {
+    byte[] inner = concat(parts);
     ByteArrayOutputStream outer = new ByteArrayOutputStream();
     outer.write(tag);
-    int length = inner.size();
+    int length = inner.length;
     if (length > 0xff) {
       outer.write(0x82);
       outer.write(length >> 8);
@@ -276,7 +343,7 @@ public final class TestAuthority {
       outer.write(0x81);
     }
     outer.write(length & 0xff);
-    outer.writeBytes(inner.toByteArray());
+    outer.writeBytes(inner);
     return outer.toByteArray();
   }
 }

@@ -29,6 +29,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.xbill.DNS.Type;
 
@@ -74,7 +75,7 @@ final class StsPolicyFetcher implements AutoCloseable {
     this.port = port;
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, authorities.getTrustManagers(), null);
+      context.init(null, new TrustManager[] {new ChainLimits(authorities)}, null);
       this.sockets = context.getSocketFactory();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("no TLS", e);

@@ -60,7 +60,10 @@ public final class TlsContexts {
             WITHOUT_NAMES,
             SESSIONS_MAX);
     this.byAuthority =
-        build(SslContextBuilder.forClient().trustManager(authorities), WITH_NAMES, SESSIONS_MAX);
+        build(
+            SslContextBuilder.forClient().trustManager(new ChainLimits(authorities)),
+            WITH_NAMES,
+            SESSIONS_MAX);
   }
 
   private SslContext ofTlsa(CertificateCheck.ByTlsa check) {

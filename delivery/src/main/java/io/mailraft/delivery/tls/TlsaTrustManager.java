@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -38,11 +37,12 @@ final class TlsaTrustManager extends X509ExtendedTrustManager {
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+  public void checkServerTrusted(X509Certificate[] sent, String authType, SSLEngine engine)
       throws CertificateException {
-    if (matches(TlsaData.HOST_CERTIFICATE, chain[0])) {
+    if (matches(TlsaData.HOST_CERTIFICATE, sent[0])) {
       return;
     }
+    X509Certificate[] chain = ChainLimits.limited(sent);
     List<X509Certificate> anchors = new ArrayList<>();
     for (X509Certificate certificate : chain) {
       if (matches(TlsaData.TRUST_ANCHOR, certificate)) {
@@ -97,15 +97,10 @@ final class TlsaTrustManager extends X509ExtendedTrustManager {
       TrustManagerFactory factory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init(store);
-      for (TrustManager manager : factory.getTrustManagers()) {
-        if (manager instanceof X509ExtendedTrustManager extended) {
-          return extended;
-        }
-      }
+      return ChainLimits.manager(factory);
     } catch (GeneralSecurityException | IOException e) {
       throw new CertificateException("cannot use the trust anchor of the TLSA records", e);
     }
-    throw new CertificateException("the JDK has no trust manager for certificate chains");
   }
 
   @Override
