@@ -11,8 +11,13 @@ import io.mailraft.testkit.TestAuthority;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +74,57 @@ final class DnssecTest {
         }
       }
     }
+  }
+
+  @Test
+  void i13_zones_that_are_expensive_to_validate_get_no_mail(@TempDir Path directory)
+      throws Exception {
+    assumeTrue(SignedDns.isAvailable(), "needs the packages nsd, unbound and ldnsutils");
+    // The search for the keys asks for each label, and checks the signatures of each answer.
+    String deep = "a.".repeat(90) + "test";
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(message -> {}));
+        SignedDns dns = new SignedDns(directory)) {
+      String anchor =
+          dns.signed("good.test", HOST)
+              .signed(deep, HOST)
+              .signed("many.test", HOST + keys(40, i -> new byte[] {1, 3, (byte) i}))
+              .signed("large.test", HOST + keys(1, i -> Arrays.copyOf(new byte[] {1, 3}, 20_000)))
+              .signed("exponent.test", HOST + keys(1, i -> Arrays.copyOf(new byte[] {99}, 400)))
+              .signed(
+                  "tags.test", HOST + keys(3, i -> new byte[] {1, 3, (byte) i, 0, (byte) (9 - i)}))
+              .start();
+      List<HostPort> servers = List.of(new HostPort("127.0.0.1", dns.port()));
+      DnsConfig config =
+          new DnsConfig(servers, Duration.ofSeconds(5), false, true, List.of(anchor));
+      try (Rig rig = Rig.byMx(sink.port(), dns.port()).dns(config).start()) {
+        assertThat(
+                List.of(
+                    deliver(rig, "good.test"),
+                    deliver(rig, deep),
+                    deliver(rig, "missing." + deep),
+                    deliver(rig, "many.test"),
+                    deliver(rig, "large.test"),
+                    deliver(rig, "exponent.test"),
+                    deliver(rig, "tags.test")))
+            .zipSatisfy(
+                List.of(
+                    "tls: opportunistic",
+                    "more than 128 signatures",
+                    "more than 128 signatures",
+                    "keys of a zone are too large",
+                    "keys of a zone are too large",
+                    "RSA key has an exponent",
+                    "same tag"),
+                (reply, words) -> assertThat(reply).contains(words));
+      }
+    }
+  }
+
+  private static String keys(int count, IntFunction<byte[]> key) {
+    return IntStream.range(0, count)
+        .mapToObj(
+            i -> "@ DNSKEY 256 3 8 " + Base64.getEncoder().encodeToString(key.apply(i)) + "\n")
+        .collect(Collectors.joining());
   }
 
   /** Returns the reason and the verified name, or the reply if the mail was deferred. */

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -220,6 +221,11 @@ public final class DnsResolver {
         question, () -> answers.get(question, (q, _) -> query(q).toCompletableFuture()));
   }
 
+  /** Returns the answer that {@link #lookup} would return at once. Sends no query. */
+  public Optional<Answer> cached(String name, int type) {
+    return Optional.ofNullable(answers.synchronous().getIfPresent(new Question(name, type, false)));
+  }
+
   /**
    * Looks up a name from the operator's settings. The system's hosts file has priority. Answers
    * from that file are not authenticated.
@@ -256,8 +262,9 @@ public final class DnsResolver {
       return CompletableFuture.completedFuture(new Answer.NoName());
     }
     AuthenticationRecorder recorder = new AuthenticationRecorder(resolver);
+    ValidationBudget budget = new ValidationBudget(executor);
     LookupSession.LookupSessionBuilder session =
-        LookupSession.builder().resolver(recorder).executor(executor);
+        LookupSession.builder().resolver(recorder).executor(validates ? budget : executor);
     if (question.hostsFile()) {
       session.hostsFileParser(hostsFile);
     }
@@ -265,7 +272,8 @@ public final class DnsResolver {
         .build()
         .lookupAsync(name, question.type())
         .thenApply(result -> answer(result, question.type(), recorder.authenticated()))
-        .exceptionally(e -> failed(question, e));
+        .exceptionally(e -> failed(question, e))
+        .thenApply(answer -> budget.failure().map(e -> failed(question, e)).orElse(answer));
   }
 
   private Answer answer(LookupResult result, int type, boolean authenticated) {

@@ -28,7 +28,9 @@ final class LimitingResolver extends ExtendedResolver {
 
   @Override
   public CompletionStage<Message> sendAsync(Message query, Executor executor) {
-    return super.sendAsync(query, executor).thenApply(LimitingResolver::shorten);
+    CompletionStage<Message> answer =
+        super.sendAsync(query, executor).thenApply(LimitingResolver::shorten);
+    return executor instanceof ValidationBudget budget ? budget.charge(answer) : answer;
   }
 
   private static Message shorten(Message answer) {

@@ -2,20 +2,56 @@ package io.mailraft.delivery.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.mailraft.config.DnsConfig;
 import io.mailraft.config.HostPort;
 import io.mailraft.config.ZoneConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.DomainCertificates;
+import io.mailraft.testkit.FakeDnsServer;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.xbill.DNS.Type;
 
 class MxResolverTest {
+  @Test
+  void i13_signed_domains_with_many_silent_hosts_do_not_use_up_the_sockets() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      server.signed("example");
+      List<HostPort> servers = List.of(new HostPort("127.0.0.1", server.port()));
+      DnsResolver dns =
+          new DnsResolver(new DnsConfig(servers, Duration.ofSeconds(3)), Runnable::run);
+      List<String> domains = IntStream.range(0, 100).mapToObj(i -> "d" + i + ".example").toList();
+      for (String domain : domains) {
+        for (int i = 0; i < 20; i++) {
+          server.mx(domain, i, i + "." + domain).silent(i + "." + domain);
+        }
+        assertThat(dns.lookup(domain, Type.MX).join()).isInstanceOf(DnsResolver.Answer.Found.class);
+      }
+      MxResolver mxResolver =
+          new MxResolver(
+              dns,
+              "mx.example",
+              domain -> CompletableFuture.completedFuture(Optional.empty()),
+              new DomainCertificates());
+      ZoneConfig zone = new ZoneConfig("default", 1, Optional.empty(), 25);
+      UnixOperatingSystemMXBean system =
+          (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+      long before = system.getOpenFileDescriptorCount();
+      List<CompletableFuture<Route>> routes =
+          domains.stream().map(domain -> mxResolver.find(zone, domain, true)).toList();
+      assertThat(system.getOpenFileDescriptorCount() - before).isLessThan(1000);
+      assertThat(routes).allMatch(route -> ((Route.ToSite) route.join()).tls().dane());
+    }
+  }
+
   @Test
   void a_failed_lookup_defers() {
     ExecutorService ended = Executors.newVirtualThreadPerTaskExecutor();
