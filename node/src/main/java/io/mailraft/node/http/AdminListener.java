@@ -62,6 +62,7 @@ final class AdminListener {
         .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
         .childChannelPipelineCustomizer(pipeline -> limit(connections, pipeline.channel()))
         .childChannelPipelineCustomizer(FramingCheck::addTo)
+        .childChannelPipelineCustomizer(BodyPieces::addTo)
         .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
         .service(
             GrpcService.builder()

@@ -28,8 +28,11 @@ final class FramingCheck extends ByteToMessageDecoder {
   /** Larger than the limits of the server, which answers 414 or 431. */
   private static final int HEAD_BYTES_MAX = 32 << 10;
 
+  /** Of a head, and of trailers. A field of four bytes needs more than a hundred in the heap. */
+  static final int FIELDS_MAX = 100;
+
   private static final int LINE_BYTES_MAX = 4 << 10;
-  private static final int HTTP2_PREFACE = 0x50524920; // "PRI "
+  private static final byte[] HTTP2_PREFACE = ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
   private static final TextForm METHOD = TextForm.of("!-~", 1, HEAD_BYTES_MAX);
   private static final TextForm TARGET = TextForm.of("!-~\u0080-\u00ff", 1, HEAD_BYTES_MAX);
   private static final TextForm NAME = TextForm.of("!#$%&'*+.^_`|~0-9A-Za-z-", 1, HEAD_BYTES_MAX);
@@ -60,6 +63,8 @@ final class FramingCheck extends ByteToMessageDecoder {
   /** Remaining bytes of the body or chunk. */
   private long remaining;
 
+  private int trailers;
+
   private Head head = new Head();
 
   private enum State {
@@ -76,6 +81,7 @@ final class FramingCheck extends ByteToMessageDecoder {
   private static final class Head {
     private boolean hasRequestLine;
     private boolean http10;
+    private int fields;
     private int hosts;
     private int lengths;
     private int encodings;
@@ -93,7 +99,7 @@ final class FramingCheck extends ByteToMessageDecoder {
                 && (http10 || words.getLast().equals("HTTP/1.1"));
         return hasRequestLine;
       }
-      if (!isField(line)) {
+      if (!isField(line) || ++fields > FIELDS_MAX) {
         return false;
       }
       int colon = line.indexOf(':');
@@ -162,13 +168,14 @@ final class FramingCheck extends ByteToMessageDecoder {
 
   private void head(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (checked == 0) {
-      if (in.getByte(in.readerIndex()) == 'P' && in.readableBytes() < Integer.BYTES) {
-        return;
-      }
-      if (in.readableBytes() >= Integer.BYTES && in.getInt(in.readerIndex()) == HTTP2_PREFACE) {
-        // HTTP/2 has its own framing. If the connection is not HTTP/2 after all, the server rejects
-        // the method PRI.
-        context.pipeline().remove(this);
+      int known = Math.min(in.readableBytes(), HTTP2_PREFACE.length);
+      if (in.slice(in.readerIndex(), known)
+          .equals(Unpooled.wrappedBuffer(HTTP2_PREFACE, 0, known))) {
+        if (known == HTTP2_PREFACE.length) {
+          // HTTP/2 has its own framing. If the connection is not HTTP/2 after all, the server
+          // rejects the preface, and parses nothing after it.
+          context.pipeline().remove(this);
+        }
         return;
       }
     }
@@ -233,6 +240,7 @@ final class FramingCheck extends ByteToMessageDecoder {
     remaining = head.length;
     state = head.encodings > 0 ? State.CHUNK_SIZE : remaining > 0 ? State.BODY : State.HEAD;
     checked = 0;
+    trailers = 0;
     head = new Head();
   }
 
@@ -273,7 +281,7 @@ final class FramingCheck extends ByteToMessageDecoder {
     }
     if (state == State.TRAILERS) {
       state = line.isEmpty() ? State.HEAD : State.TRAILERS;
-      return line.isEmpty() || isField(line);
+      return line.isEmpty() || (isField(line) && ++trailers <= FIELDS_MAX);
     }
     Matcher size = CHUNK.matcher(line);
     if (!size.matches()) {

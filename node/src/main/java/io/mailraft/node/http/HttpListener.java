@@ -106,6 +106,7 @@ final class HttpListener {
             .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
             .childChannelPipelineCustomizer(new ConnectionAdmission(config)::admit)
             .childChannelPipelineCustomizer(FramingCheck::addTo)
+            .childChannelPipelineCustomizer(BodyPieces::addTo)
             .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
             .gracefulShutdownTimeout(QUIET, REQUESTS_GRACE)
             .disableServerHeader()

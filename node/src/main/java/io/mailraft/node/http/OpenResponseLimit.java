@@ -5,12 +5,14 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.logging.RequestLogProperty;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.node.auth.ClientNetwork;
 import io.mailraft.node.http.server.RequestEnd;
 import io.mailraft.node.http.server.RequestLimiter;
+import io.netty.channel.Channel;
 
 /**
  * Limit of responses that clients have not read completely. Without it, clients that send requests
@@ -18,8 +20,12 @@ import io.mailraft.node.http.server.RequestLimiter;
  */
 final class OpenResponseLimit implements DecoratingHttpServiceFunction {
   private static final long BYTES_PER_RESPONSE = 128 << 10;
+  private static final int REFUSALS_MIN = 2 * HttpServers.STREAMS_PER_CONNECTION;
 
   private final RequestLimiter responses;
+
+  /** Unread refusals hold their requests, too. Above this limit, the connection closes. */
+  private final RequestLimiter refusals;
 
   /** Creates a limit that fits the heap. */
   OpenResponseLimit() {
@@ -31,6 +37,7 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
    */
   OpenResponseLimit(int max) {
     this.responses = new RequestLimiter(max);
+    this.refusals = new RequestLimiter(Math.max(REFUSALS_MIN, max / 4));
   }
 
   @Override
@@ -38,10 +45,23 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
       HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
     String client = ClientNetwork.of(context.clientAddress());
     if (responses.acquire(client) != RequestLimiter.Permit.ACQUIRED) {
+      if (refusals.acquire(client) == RequestLimiter.Permit.ACQUIRED) {
+        RequestEnd.then(context, () -> refusals.release(client));
+      } else {
+        close(context);
+      }
       return HttpResponse.of(
           ResponseHeaders.of(HttpStatus.SERVICE_UNAVAILABLE, HttpHeaderNames.RETRY_AFTER, "5"));
     }
     RequestEnd.then(context, () -> responses.release(client));
     return delegate.serve(context, request);
+  }
+
+  /** Skips the handlers of HTTP and TLS, which would wait until the client reads. */
+  private static void close(ServiceRequestContext context) {
+    Channel channel = context.log().ensureAvailable(RequestLogProperty.SESSION).channel();
+    if (channel != null && channel.isOpen()) {
+      var _ = channel.pipeline().firstContext().close();
+    }
   }
 }

@@ -7,6 +7,7 @@ import com.google.protobuf.util.JsonFormat;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.Cookie;
 import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -88,7 +89,8 @@ public final class SessionCalls {
 
   /** Returns the token in the session cookie of a request. */
   static Optional<String> token(RequestHeaders headers) {
-    return headers.cookies().stream()
+    // The result of headers.cookies() would stay in the heap until the response is read.
+    return Cookie.fromCookieHeaders(headers.getAll(HttpHeaderNames.COOKIE)).stream()
         .filter(cookie -> cookie.name().equals(COOKIE))
         .map(Cookie::value)
         .findFirst();

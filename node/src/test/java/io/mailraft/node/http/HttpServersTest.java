@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.client.grpc.GrpcClients;
+import com.linecorp.armeria.common.Flags;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.BindableService;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -18,6 +21,7 @@ import io.mailraft.config.Cidr;
 import io.mailraft.config.HostPort;
 import io.mailraft.config.HttpConfig;
 import io.mailraft.node.auth.ListenerSecurity;
+import io.mailraft.testkit.cluster.Await;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -35,13 +39,16 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -79,6 +86,18 @@ class HttpServersTest {
         unready::get,
         ListenerSecurity.NONE,
         routes -> {});
+  }
+
+  private static HttpServers open(Consumer<ServerBuilder> routes) throws IOException {
+    return new HttpServers(
+        new HttpConfig(new HostPort(LOOPBACK, 0), List.of()),
+        new AdminConfig(new HostPort(LOOPBACK, 0)),
+        List.of(NO_SERVICE.bindService()),
+        TOKEN,
+        new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
+        Optional::empty,
+        ListenerSecurity.NONE,
+        routes);
   }
 
   private static int status(HttpServers servers, String path) throws Exception {
@@ -153,6 +172,94 @@ class HttpServersTest {
         assertThat(healthAnswers(socket, count)).isEqualTo(count);
       }
     }
+  }
+
+  @Test
+  void i13_small_pieces_of_a_body_are_joined_while_they_wait() throws Exception {
+    int count = 10_000;
+    BlockingQueue<com.linecorp.armeria.common.HttpRequest> requests = new LinkedBlockingQueue<>();
+    try (HttpServers servers =
+            open(
+                routes ->
+                    routes.service(
+                        "/a",
+                        (_, request) -> {
+                          requests.add(request);
+                          return com.linecorp.armeria.common.HttpResponse.streaming();
+                        }));
+        Socket http1 = new Socket(LOOPBACK, servers.httpPort());
+        Socket http2 = http2(servers.httpPort())) {
+      String head = "POST /a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n";
+      http1
+          .getOutputStream()
+          .write(
+              (head + "1\r\nx\r\n1\r\ny\r\n".repeat(count) + "0\r\n\r\n")
+                  .getBytes(StandardCharsets.US_ASCII));
+      // POST http://localhost/a
+      String headers = "000011010400000001" + "838604022f6101096c6f63616c686f7374";
+      String data = "00000100000000000178" + "00000100000000000179";
+      http2
+          .getOutputStream()
+          .write(HexFormat.of().parseHex(headers + data.repeat(count) + "000000000100000001"));
+      for (int i = 0; i < 2; i++) {
+        var request = requests.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        Await.until(TIMEOUT, "the body has arrived", () -> !request.isOpen());
+        List<String> pieces =
+            request.collect().join().stream()
+                .map(piece -> ((HttpData) piece).toStringUtf8())
+                .toList();
+        assertThat(pieces.size()).isLessThan(20);
+        assertThat(String.join("", pieces)).isEqualTo("xy".repeat(count));
+      }
+    }
+  }
+
+  @Test
+  void i13_the_number_of_header_fields_is_limited() throws Exception {
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK)) {
+      String head = "GET /healthz HTTP/1.1\nHost: localhost";
+      assertThat(rawStatus(servers.httpPort(), head + "\na:".repeat(98))).isEqualTo(200);
+      assertThat(rawStatus(servers.httpPort(), head + "\na:".repeat(99))).isEqualTo(400);
+    }
+  }
+
+  @Test
+  void i13_a_request_for_the_whole_server_is_routed_like_others() throws Exception {
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK)) {
+      assertThat(rawStatus(servers.httpPort(), "OPTIONS * HTTP/1.1\nHost: localhost"))
+          .isEqualTo(405);
+    }
+  }
+
+  @Test
+  void i13_long_lists_in_the_head_of_a_request_are_not_parsed() throws Exception {
+    try (HttpServers servers =
+        open(
+            routes ->
+                routes.service(
+                    "/a",
+                    (_, request) ->
+                        com.linecorp.armeria.common.HttpResponse.of(
+                            "types: " + request.headers().accept().size())))) {
+      for (String protocol : List.of("h1c", "h2c")) {
+        var client =
+            WebClient.of(protocol + "://" + LOOPBACK + ":" + servers.httpPort()).blocking();
+        for (int types : List.of(10, 1000)) {
+          String accept = "a/b,".repeat(types - 1) + "a/b";
+          assertThat(client.prepare().get("/a").header("accept", accept).execute().contentUtf8())
+              .isEqualTo(types == 10 ? "types: 10" : "types: 0");
+        }
+        assertThat(client.get("/a?a" + "&a".repeat(199)).status().code()).isEqualTo(200);
+        assertThat(client.get("/a?a" + "&a".repeat(200)).status().code()).isEqualTo(400);
+      }
+    }
+  }
+
+  @Test
+  void i13_requests_fill_no_caches_of_the_server() {
+    assertThat(Flags.routeCacheSpec()).isNull();
+    assertThat(Flags.routeDecoratorCacheSpec()).isNull();
+    assertThat(Flags.parsedPathCacheSpec()).isNull();
   }
 
   /** Reads answers of /healthz until the connection ends, and returns their number. */

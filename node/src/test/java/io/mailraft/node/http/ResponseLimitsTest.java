@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -105,6 +106,27 @@ class ResponseLimitsTest {
         socket.close();
       }
       Await.until(TIMEOUT, "closed connections free their responses", () -> isServed(server));
+    }
+  }
+
+  @Test
+  void i13_a_client_that_reads_no_refusals_is_disconnected() throws Exception {
+    String request = "GET /never HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    try (Server server =
+            start(
+                Server.builder()
+                    .requestTimeoutMillis(0)
+                    .service("/never", (_, _) -> HttpResponse.streaming())
+                    .decorator(new OpenResponseLimit(1)));
+        Socket socket = new Socket(LOOPBACK, server.activeLocalPort())) {
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      // The refusals wait behind the first response.
+      socket.getOutputStream().write(request.repeat(150).getBytes(StandardCharsets.US_ASCII));
+      try {
+        assertThat(socket.getInputStream().read()).isEqualTo(-1);
+      } catch (SocketException reset) {
+        assertThat(reset).hasMessageContaining("reset");
+      }
     }
   }
 
