@@ -7,6 +7,8 @@
   </appender>
   <!-- Ratis tells every heartbeat and election in detail; what an operator needs is told by us. -->
   <logger name="org.apache.ratis" level="WARN"/>
+  <!-- It logs each faulty stream of any caller of the Raft port, with a stack trace. -->
+  <logger name="org.apache.ratis.thirdparty.io.grpc.netty.NettyServerHandler" level="ERROR"/>
   <logger name="com.linecorp.armeria" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="org.subethamail" level="WARN"/>

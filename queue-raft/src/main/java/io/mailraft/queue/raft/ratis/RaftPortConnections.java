@@ -5,7 +5,9 @@ import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
@@ -19,7 +21,10 @@ import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2Connection;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2Stream;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionContext;
 
 /**
@@ -31,6 +36,11 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionCont
  */
 public final class RaftPortConnections implements AutoCloseable {
   private static final int UNAUTHENTICATED_MAX = 512;
+
+  /** Calls of all connections without authentication, above which each gets {@link #CALLS_MIN}. */
+  private static final int UNAUTHENTICATED_CALLS_MAX = 2048;
+
+  private static final int CALLS_MIN = 4;
 
   /** Maximum number of concurrent calls of a connection, and the addition for each Raft group. */
   private static final int CALLS_MAX = 64;
@@ -53,6 +63,10 @@ public final class RaftPortConnections implements AutoCloseable {
   /** All open connections: those of members, and a limited number of others. */
   private final Map<SocketAddress, Connection> open = new ConcurrentHashMap<>();
 
+  /** Callers of the open connections over which a node has authenticated. */
+  private final Set<SocketAddress> members = ConcurrentHashMap.newKeySet();
+
+  private final AtomicInteger unauthenticatedCalls = new AtomicInteger();
   private final AtomicLong sessionContexts = new AtomicLong();
   private volatile Optional<OpenSslServerSessionContext> sessions = Optional.empty();
 
@@ -100,32 +114,82 @@ public final class RaftPortConnections implements AutoCloseable {
 
   /**
    * Limits the calls of a connection as soon as it has an HTTP/2 handler. gRPC only announces its
-   * limit, and enforces it after the caller has confirmed the announcement.
+   * limit, and enforces it after the caller has confirmed the announcement. Closes a connection
+   * without authentication whose caller does not read the answers.
    */
   private final class CallLimiter extends ChannelInboundHandlerAdapter {
+    private final SocketAddress caller;
+    private Optional<Http2Connection> http2 = Optional.empty();
+    private boolean authenticated;
+
+    /** Calls of this connection in {@link #unauthenticatedCalls}. */
+    private int counted;
+
+    CallLimiter(SocketAddress caller) {
+      this.caller = caller;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
-      Http2ConnectionHandler http2 = context.pipeline().get(Http2ConnectionHandler.class);
-      if (http2 != null) {
-        http2.connection().remote().maxActiveStreams(callsMax);
-        context.pipeline().remove(this);
+      if (http2.isEmpty()) {
+        http2 =
+            Optional.ofNullable(context.pipeline().get(Http2ConnectionHandler.class))
+                .map(Http2ConnectionHandler::connection);
+        http2.ifPresent(this::watch);
+      }
+      if (!authenticated) {
+        http2.ifPresent(this::limit);
       }
       context.fireChannelRead(bytes);
+      Channel channel = context.channel();
+      if (!authenticated && !channel.isWritable() && !members.contains(caller)) {
+        channel.config().setAutoRead(false);
+        closeAtOnce(channel);
+      }
+    }
+
+    private void watch(Http2Connection connection) {
+      connection.addListener(
+          new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamActive(Http2Stream stream) {
+              limit(connection);
+            }
+
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+              limit(connection);
+            }
+          });
+    }
+
+    private void limit(Http2Connection connection) {
+      if (authenticated) {
+        return;
+      }
+      authenticated = members.contains(caller);
+      int calls = authenticated ? 0 : connection.numActiveStreams();
+      int all = unauthenticatedCalls.addAndGet(calls - counted);
+      counted = calls;
+      connection
+          .remote()
+          .maxActiveStreams(
+              authenticated || all < UNAUTHENTICATED_CALLS_MAX ? callsMax : CALLS_MIN);
     }
   }
 
+  /** {@link Channel#close} would wait for the answer of the caller. */
+  private static void closeAtOnce(Channel channel) {
+    channel.eventLoop().execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
+  }
+
   private void add(Channel channel) {
-    channel.pipeline().addFirst(new CallLimiter());
     SocketAddress caller = channel.remoteAddress();
     if (caller == null) {
       return; // The caller has disconnected.
     }
-    // Channel.close would wait for the answer of the caller.
-    Runnable close =
-        () ->
-            channel
-                .eventLoop()
-                .execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
+    channel.pipeline().addFirst(new CallLimiter(caller));
+    Runnable close = () -> closeAtOnce(channel);
     unauthenticated.add(caller, close);
     open.put(caller, new Connection(close, Optional.empty()));
     var _ =
@@ -136,6 +200,7 @@ public final class RaftPortConnections implements AutoCloseable {
                   unauthenticated.onClosed(caller, close);
                   open.computeIfPresent(
                       caller, (_, known) -> known.close().equals(close) ? null : known);
+                  members.remove(caller);
                 });
   }
 
@@ -176,6 +241,12 @@ public final class RaftPortConnections implements AutoCloseable {
 
   /** Keeps a connection open, because a node has authenticated over it. */
   public void onAuthenticated(SocketAddress caller) {
+    open.computeIfPresent(
+        caller,
+        (_, known) -> {
+          members.add(caller);
+          return known;
+        });
     unauthenticated.onAuthenticated(caller);
   }
 

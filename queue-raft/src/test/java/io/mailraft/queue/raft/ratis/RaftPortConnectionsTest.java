@@ -98,6 +98,58 @@ class RaftPortConnectionsTest {
     }
   }
 
+  private static Server start(RaftPortConnections connections) throws IOException {
+    InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
+    return connections.configure(NettyServerBuilder.forAddress(address)).build().start();
+  }
+
+  /** Opens more calls than a connection can have, and returns the first refused stream. */
+  private int openCalls(Socket socket) throws IOException {
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    frames.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
+    frames.writeBytes(new byte[] {0, 0, 0, SETTINGS, 0, 0, 0, 0, 0});
+    byte[] fields = {(byte) 0x83, (byte) 0x86, (byte) 0x84};
+    for (int id = 1; id < 410; id += 2) {
+      frames.writeBytes(new byte[] {0, 0, 3, HEADERS, 4, 0, 0, (byte) (id >> 8), (byte) id});
+      frames.writeBytes(fields);
+    }
+    socket.setSoTimeout(30_000);
+    socket.getOutputStream().write(frames.toByteArray());
+    return refusedStream(new DataInputStream(socket.getInputStream()));
+  }
+
+  private Socket connect(Server server) throws IOException {
+    Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), server.getPort());
+    sockets.add(socket);
+    return socket;
+  }
+
+  @Test
+  void i13_connections_without_authentication_share_a_limit_of_calls() throws Exception {
+    try (RaftPortConnections connections = new RaftPortConnections(1)) {
+      Server server = start(connections);
+      try {
+        int refused = 0;
+        for (int i = 0; i < 15; i++) {
+          refused = openCalls(connect(server));
+        }
+        assertThat(refused).isLessThan(20);
+
+        Socket member = connect(server);
+        // Wait until the server has accepted the connection.
+        DataInputStream in = new DataInputStream(member.getInputStream());
+        in.skipNBytes(6 + (in.readUnsignedByte() << 16 | in.readUnsignedShort()));
+        connections.onAuthenticated(member.getLocalSocketAddress());
+        assertThat(openCalls(member)).isGreaterThan(400);
+      } finally {
+        for (Socket socket : sockets) {
+          socket.close();
+        }
+        server.shutdownNow().awaitTermination();
+      }
+    }
+  }
+
   /** Returns the number of the first stream that the server refuses (RFC 9113 7). */
   private static int refusedStream(DataInputStream in) throws IOException {
     while (true) {
