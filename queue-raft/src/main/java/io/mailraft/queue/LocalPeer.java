@@ -98,7 +98,9 @@ final class LocalPeer implements PeerService {
       if (group == 0) {
         beforeControl.accept(record);
       }
-      return groups.get(group).propose(record);
+      return group > 0 && group <= shards.size()
+          ? shards.get(group - 1).propose(record)
+          : groups.get(group).propose(record);
     } catch (IllegalArgumentException e) {
       return CompletableFuture.failedFuture(e);
     }

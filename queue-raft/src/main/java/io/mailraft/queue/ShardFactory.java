@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  * @param document returns the current cluster document; empty until this node has read one
  * @param unread returns the events of a shard that webhooks still need
  * @param traffic counts the results of deliveries
- * @param number returns the number of shards, which share the space for timelines
+ * @param number returns the number of shards, which share the space for timelines and lanes
  */
 record ShardFactory(
     QueueSettings settings,
@@ -57,7 +57,8 @@ record ShardFactory(
             settings.queue().timeline().keep(),
             () -> settings.queue().timeline().maxBytes() / number.getAsInt(),
             () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
-            () -> unread.apply(shard)),
+            () -> unread.apply(shard),
+            () -> Runtime.getRuntime().maxMemory() / 4 / number.getAsInt()),
         clock,
         control,
         traffic);

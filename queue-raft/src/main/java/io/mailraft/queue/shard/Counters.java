@@ -5,17 +5,17 @@ import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Exact number of open deliveries by lane and state. The apply thread writes; any thread can read.
  *
  * <p>A change is an addition in memory. The rows of changed lanes are written once, with the batch
- * of the entry. The cost does not grow with the depth of the queue, and memory use is a small
- * constant for each lane (I9).
+ * of the entry. Only active lanes, those with queued or claimed deliveries, stay in memory, and
+ * {@link LaneMemory} limits them (I9).
  */
 final class Counters {
   private static final byte[] END = {(byte) 0xff};
@@ -30,10 +30,15 @@ final class Counters {
 
   private final Map<Lane, DeliveryCounts> lanes = new ConcurrentHashMap<>();
   private final Map<String, DeliveryCounts> zones = new ConcurrentHashMap<>();
-  private final Set<Lane> changed = new HashSet<>();
+
+  /** Changes of the current entry. */
+  private final Map<Lane, DeliveryCounts> changed = new HashMap<>();
+
+  private final AtomicLong bytes = new AtomicLong();
 
   void load(ReadView view) {
     lanes.clear();
+    bytes.set(0);
     zones.clear();
     changed.clear();
     view.scan(
@@ -47,7 +52,7 @@ final class Counters {
                 new DeliveryCounts(
                     row.getQueued(), row.getClaimed(), row.getDeferred(), row.getHeld());
             Lane lane = ShardKeys.lane(key);
-            lanes.put(lane, counts);
+            remember(lane, counts);
             zones.merge(lane.zone(), counts, DeliveryCounts::plus);
           } catch (InvalidProtocolBufferException e) {
             throw new ApplyException("cannot parse counter row of " + ShardKeys.lane(key), e);
@@ -64,30 +69,37 @@ final class Counters {
           case DEFERRED -> new DeliveryCounts(0, 0, change, 0);
           case HELD -> new DeliveryCounts(0, 0, 0, change);
         };
-    DeliveryCounts updated = lanes.getOrDefault(lane, DeliveryCounts.ZERO).plus(one);
-    if (updated.queued() < 0
-        || updated.claimed() < 0
-        || updated.deferred() < 0
-        || updated.held() < 0) {
-      throw new ApplyException("a counter of " + lane + " would be negative: " + updated);
-    }
-    put(lanes, lane, updated);
-    put(zones, lane.zone(), zones.getOrDefault(lane.zone(), DeliveryCounts.ZERO).plus(one));
-    changed.add(lane);
+    zones.compute(
+        lane.zone(),
+        (_, before) -> {
+          DeliveryCounts after = before == null ? one : before.plus(one);
+          return after.equals(DeliveryCounts.ZERO) ? null : after;
+        });
+    changed.merge(lane, one, DeliveryCounts::plus);
   }
 
-  private static <K> void put(Map<K, DeliveryCounts> map, K key, DeliveryCounts counts) {
-    if (counts.equals(DeliveryCounts.ZERO)) {
-      map.remove(key);
-    } else {
-      map.put(key, counts);
+  private void remember(Lane lane, DeliveryCounts counts) {
+    if (counts.queued() > 0 || counts.claimed() > 0) {
+      if (lanes.put(lane, counts) == null) {
+        bytes.addAndGet(LaneMemory.bytes(lane));
+      }
+    } else if (lanes.remove(lane) != null) {
+      bytes.addAndGet(-LaneMemory.bytes(lane));
     }
   }
 
   /** Writes the rows that changed since the last call. */
   void write(Batch batch) {
-    for (Lane lane : changed) {
-      DeliveryCounts counts = lane(lane);
+    for (Map.Entry<Lane, DeliveryCounts> change : changed.entrySet()) {
+      Lane lane = change.getKey();
+      DeliveryCounts counts = lane(lane, batch).plus(change.getValue());
+      if (counts.queued() < 0
+          || counts.claimed() < 0
+          || counts.deferred() < 0
+          || counts.held() < 0) {
+        throw new ApplyException("a counter of " + lane + " would be negative: " + counts);
+      }
+      remember(lane, counts);
       if (counts.equals(DeliveryCounts.ZERO)) {
         batch.delete(ShardKeys.COUNTER, ShardKeys.lane(lane));
       } else {
@@ -106,11 +118,18 @@ final class Counters {
     changed.clear();
   }
 
-  DeliveryCounts lane(Lane lane) {
-    return lanes.getOrDefault(lane, DeliveryCounts.ZERO);
+  /** Returns the numbers of a lane. Reads its row unless the lane is active. */
+  DeliveryCounts lane(Lane lane, ReadView view) {
+    DeliveryCounts active = lanes.get(lane);
+    return active != null ? active : new ShardReader(view).lane(lane);
   }
 
-  /** Returns a live view of all lanes with open deliveries. */
+  /** Returns the estimated heap that the active lanes use. */
+  long bytes() {
+    return bytes.get();
+  }
+
+  /** Returns a live view of the active lanes. */
   Map<Lane, DeliveryCounts> lanes() {
     return lanes;
   }

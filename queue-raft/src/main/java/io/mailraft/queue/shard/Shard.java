@@ -13,6 +13,7 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.RaftGroupHandle;
@@ -79,6 +80,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
   private final int number;
   private final String self;
   private final ShardStateMachine stateMachine;
+  private final LaneMemory laneMemory;
   private final ShardSettings settings;
   private final InstantSource clock;
   private final ControlStateMachine control;
@@ -120,6 +122,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     this.number = number;
     this.self = self;
     this.stateMachine = new ShardStateMachine(number, traffic);
+    this.laneMemory = new LaneMemory(stateMachine.counters(), settings.laneBytesMax());
     this.settings = settings;
     this.clock = clock;
     this.control = control;
@@ -480,19 +483,22 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
   public DeliveryCounts lane(Lane lane) {
     return remoteTotals().isPresent()
         ? new ShardReader(group().view()).lane(lane)
-        : stateMachine.counters().lane(lane);
+        : stateMachine.counters().lane(lane, group().view());
+  }
+
+  /** Visits all lanes with open deliveries, and their exact numbers. Reads the database. */
+  public void forEachLane(BiConsumer<Lane, DeliveryCounts> visitor) {
+    new ShardReader(group().view()).forEachLane(visitor);
   }
 
   /**
-   * Visits all lanes with open deliveries, and their exact numbers. Reads only memory if this node
-   * has a replica.
+   * Proposes a record that a node has submitted. Fails with {@link BusyException} if it may queue
+   * mail for further domains, and their memory is used up.
    */
-  public void forEachLane(BiConsumer<Lane, DeliveryCounts> visitor) {
-    if (remoteTotals().isPresent()) {
-      new ShardReader(group().view()).forEachLane(visitor);
-    } else {
-      stateMachine.counters().lanes().forEach(visitor);
-    }
+  public CompletableFuture<ApplyResult> propose(Record record) {
+    return group().leading()
+        ? laneMemory.propose(record, group()::propose)
+        : group().propose(record);
   }
 
   @Override

@@ -68,6 +68,7 @@ final class ShardLeader implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean open = true;
   private final Duration cleanupInterval;
+  private long nextLanesWarning = System.nanoTime();
   private byte[] dueCursor = ShardKeys.FIRST;
 
   ShardLeader(
@@ -427,6 +428,9 @@ final class ShardLeader implements AutoCloseable {
   private void releaseDue() throws InterruptedException {
     List<DeliveryRef> due = new ArrayList<>();
     do {
+      if (!hasRoomForDue()) {
+        return;
+      }
       due.clear();
       long stamp = group.applied().stampMillis();
       long now = nowMillis();
@@ -451,6 +455,20 @@ final class ShardLeader implements AutoCloseable {
       }
       dueCursor = ShardKeys.millis(Math.min(last[0], stamp));
     } while (open && due.size() == REFS_MAX);
+  }
+
+  private boolean hasRoomForDue() {
+    boolean room =
+        LaneMemory.hasRoomForDue(stateMachine.counters(), settings.laneBytesMax().getAsLong());
+    if (!room && System.nanoTime() - nextLanesWarning >= 0) {
+      nextLanesWarning = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+      LOG.warn(
+          "due deliveries wait, because queued mail has too many recipient domains; cancel mail or"
+              + " increase the heap group={} domains={}",
+          group.name(),
+          stateMachine.counters().lanes().size());
+    }
+    return room;
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
  * @param expiry returns the limits for the waiting time of deliveries; empty until this node has
  *     read the cluster document
  * @param unread returns the events that a reader of the event stream still needs
+ * @param laneBytesMax returns the heap for the lanes with queued or claimed deliveries
  */
 public record ShardSettings(
     Duration rememberEnded,
@@ -23,9 +24,10 @@ public record ShardSettings(
     Duration keepTimeline,
     LongSupplier timelineBytesMax,
     Supplier<Optional<ExpirySettings>> expiry,
-    Supplier<Optional<UnreadEvents>> unread) {
+    Supplier<Optional<UnreadEvents>> unread,
+    LongSupplier laneBytesMax) {
 
-  /** Settings of a shard without readers of the event stream. */
+  /** Settings of a shard without readers of the event stream and without a limit of lanes. */
   public ShardSettings(
       Duration rememberEnded,
       Duration uploadTimeout,
@@ -38,6 +40,7 @@ public record ShardSettings(
         keepTimeline,
         () -> timelineBytesMax,
         expiry,
-        Optional::empty);
+        Optional::empty,
+        () -> Long.MAX_VALUE);
   }
 }

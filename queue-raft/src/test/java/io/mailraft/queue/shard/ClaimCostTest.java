@@ -134,7 +134,7 @@ class ClaimCostTest {
     assertThat(deep.stateMachine.counters().lanes()).hasSize(DOMAINS);
     assertThat(deep.stateMachine.claims()).isEmpty();
     assertThat(deep.counting.rows()).as("rows read to start the leader and the counters").isZero();
-    deep.stateMachine.counters().lane(new Lane("default", "d1.example"));
+    deep.stateMachine.counters().lanes().get(new Lane("default", "d1.example"));
     assertThat(deep.counting.rows()).isZero();
   }
 }

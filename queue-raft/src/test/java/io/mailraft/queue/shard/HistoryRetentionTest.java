@@ -53,7 +53,13 @@ class HistoryRetentionTest {
         store,
         stateMachine::historyBytes,
         new ShardSettings(
-            REMEMBER, Duration.ofMinutes(1), KEEP, () -> bytesMax, Optional::empty, unread));
+            REMEMBER,
+            Duration.ofMinutes(1),
+            KEEP,
+            () -> bytesMax,
+            Optional::empty,
+            unread,
+            () -> Long.MAX_VALUE));
   }
 
   private void apply(Record.Builder record) {

@@ -266,7 +266,12 @@ final class LimitedLanesTest {
       }
       claimAll();
       for (String each : domains) {
-        if (stateMachine.counters().lane(new Lane(ZONE, each)).queued() > 0) {
+        if (stateMachine
+                .counters()
+                .lanes()
+                .getOrDefault(new Lane(ZONE, each), DeliveryCounts.ZERO)
+                .queued()
+            > 0) {
           for (int n = 1; n <= 3; n++) {
             assertThat(room(n, each, limits.getOrDefault(n, Map.of())))
                 .as("seed %d, step %d: room of node %d for %s", seed, step, n, each)

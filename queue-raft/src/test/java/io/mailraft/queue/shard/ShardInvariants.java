@@ -218,7 +218,15 @@ final class ShardInvariants {
           }
           return true;
         });
-    assertThat(stateMachine.counters().lanes()).as("counters").isEqualTo(counted);
+    Map<Lane, DeliveryCounts> stored = new HashMap<>();
+    new ShardReader(view).forEachLane(stored::put);
+    assertThat(stored).as("rows of counters").isEqualTo(counted);
+    Map<Lane, DeliveryCounts> active = new HashMap<>(counted);
+    active.values().removeIf(counts -> counts.queued() == 0 && counts.claimed() == 0);
+    assertThat(stateMachine.counters().lanes()).as("counters").isEqualTo(active);
+    assertThat(stateMachine.counters().bytes())
+        .as("memory of the lanes")
+        .isEqualTo(active.keySet().stream().mapToLong(LaneMemory::bytes).sum());
     Map<String, DeliveryCounts> zones = new HashMap<>();
     counted.forEach((lane, counts) -> zones.merge(lane.zone(), counts, DeliveryCounts::plus));
     assertThat(stateMachine.counters().zones()).as("counters of zones").isEqualTo(zones);

@@ -124,7 +124,7 @@ class ShardLeaderTest {
   }
 
   private long claimed() {
-    return stateMachine.counters().lane(new Lane("default", "example.com")).claimed();
+    return stateMachine.counters().lane(new Lane("default", "example.com"), group.view()).claimed();
   }
 
   private void attach(List<DeliveryRef> holding) {
@@ -148,10 +148,10 @@ class ShardLeaderTest {
             new ClusterDocument(
                 2, "", "", 0, "", Map.of("default", "bulk", "none", "bulk"), false)));
     Lane to = new Lane("bulk", "example.com");
-    await(() -> stateMachine.counters().lane(to).queued() == 2);
+    await(() -> stateMachine.counters().lane(to, group.view()).queued() == 2);
     assertThat(claimed()).isEqualTo(1);
     outcome(received.getFirst(), OutcomeKind.RETURNED);
-    await(() -> stateMachine.counters().lane(to).queued() == 3);
+    await(() -> stateMachine.counters().lane(to, group.view()).queued() == 3);
     assertThat(stateMachine.counters().zones()).containsOnlyKeys("bulk");
     leader.credit(NODE, EPOCH, Map.of("bulk", 10), List.of());
     await(() -> received.size() == 4);
@@ -291,7 +291,7 @@ class ShardLeaderTest {
                     message(2).setEnvelope(Envelope.newBuilder().setSendAtMillis(Long.MAX_VALUE)))
                 .build())
         .join();
-    assertThat(stateMachine.counters().lane(new Lane("default", "example.com")))
+    assertThat(stateMachine.counters().lane(new Lane("default", "example.com"), group.view()))
         .isEqualTo(new DeliveryCounts(0, 1, 1, 0));
   }
 
@@ -304,7 +304,7 @@ class ShardLeaderTest {
     group.propose(Record.newBuilder().setStoreMessage(held).build()).join();
     group.propose(Record.newBuilder().setStoreMessage(message(2)).build()).join();
     await(() -> received.size() == 1);
-    assertThat(stateMachine.counters().lane(new Lane("default", "example.com")))
+    assertThat(stateMachine.counters().lane(new Lane("default", "example.com"), group.view()))
         .isEqualTo(new DeliveryCounts(0, 1, 0, 1));
   }
 
@@ -317,7 +317,7 @@ class ShardLeaderTest {
     group.propose(Record.newBuilder().setStoreMessage(discarded).build()).join();
     group.propose(Record.newBuilder().setStoreMessage(message(2)).build()).join();
     await(() -> received.size() == 1);
-    assertThat(stateMachine.counters().lane(new Lane("default", "example.com")))
+    assertThat(stateMachine.counters().lane(new Lane("default", "example.com"), group.view()))
         .isEqualTo(new DeliveryCounts(0, 1, 0, 0));
   }
 

@@ -1,0 +1,91 @@
+package io.mailraft.queue.shard;
+
+import io.mailraft.api.log.DeliveryRef;
+import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.Record;
+import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.BusyException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Limit of the heap for the active lanes of a shard (I9). Clients choose the domains, and every
+ * replica holds the lanes, so the leader delays what would activate more of them. Thread-safe.
+ */
+final class LaneMemory {
+  /** Heap for a lane in the counters and in the rotation of the leader, without its domain. */
+  private static final int LANE_BYTES = 300;
+
+  private static final int DOMAIN_CHARS_MAX = 255;
+
+  private final Counters counters;
+  private final LongSupplier bytesMax;
+
+  /** Heap that the proposals in progress can need. */
+  private final AtomicLong proposed = new AtomicLong();
+
+  LaneMemory(Counters counters, LongSupplier bytesMax) {
+    this.counters = counters;
+    this.bytesMax = bytesMax;
+  }
+
+  static long bytes(Lane lane) {
+    return bytes(lane.domain().length());
+  }
+
+  private static long bytes(int domainChars) {
+    return LANE_BYTES + 2L * domainChars;
+  }
+
+  /** Returns whether due deliveries can be queued. They leave a quarter of the room to new mail. */
+  static boolean hasRoomForDue(Counters counters, long bytesMax) {
+    return counters.bytes() <= bytesMax / 4 * 3;
+  }
+
+  /** Proposes a record. Fails with {@link BusyException} if it may need room and there is none. */
+  CompletableFuture<ApplyResult> propose(
+      Record record, Function<Record, CompletableFuture<ApplyResult>> group) {
+    long needed = needed(record);
+    if (needed == 0) {
+      return group.apply(record);
+    }
+    boolean started = false;
+    try {
+      if (proposed.getAndAdd(needed) + counters.bytes() >= bytesMax.getAsLong()) {
+        return CompletableFuture.failedFuture(
+            new BusyException(
+                "queued mail has too many recipient domains: "
+                    + counters.lanes().size()
+                    + " in this shard; wait, cancel mail or increase the heap"));
+      }
+      CompletableFuture<ApplyResult> result = group.apply(record);
+      var _ = result.whenComplete((_, _) -> proposed.addAndGet(-needed));
+      started = true;
+      return result;
+    } finally {
+      if (!started) {
+        proposed.addAndGet(-needed);
+      }
+    }
+  }
+
+  private long needed(Record record) {
+    if (record.hasStoreMessage()) {
+      return record.getStoreMessage().getRecipientsList().stream()
+          .map(recipient -> new Lane(recipient.getZone(), recipient.getDomain()))
+          .filter(lane -> !counters.lanes().containsKey(lane))
+          .distinct()
+          .mapToLong(LaneMemory::bytes)
+          .sum();
+    }
+    OrderKind order = record.getOrder().getKind();
+    List<DeliveryRef> queued =
+        order == OrderKind.RETRY || order == OrderKind.RESUME
+            ? record.getOrder().getDeliveriesList()
+            : record.getReschedule().getDeliveriesList();
+    return queued.size() * bytes(DOMAIN_CHARS_MAX);
+  }
+}
