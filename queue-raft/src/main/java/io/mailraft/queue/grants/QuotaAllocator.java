@@ -44,6 +44,16 @@ final class QuotaAllocator {
   /** Maximum number of counters. */
   static final int COUNTERS_MAX = 200_000;
 
+  /** Heap for a counter of a long domain: its row, the state of the leader, and a node's share. */
+  private static final int COUNTER_BYTES = 1500;
+
+  /**
+   * Number of counters above which sender domains get no further ones. Clients choose these
+   * domains, and must use up neither the heap nor the room for the counters of accounts.
+   */
+  static final long DOMAIN_COUNTERS_MAX =
+      Math.min(COUNTERS_MAX / 4 * 3, Runtime.getRuntime().maxMemory() / 4 / COUNTER_BYTES);
+
   /**
    * A node's request.
    *
@@ -237,7 +247,7 @@ final class QuotaAllocator {
     Optional<QuotaCounter> counter = QuotaCounter.parse(name);
     OptionalInt limit = counter.isPresent() ? limits.apply(counter.get()) : OptionalInt.empty();
     Optional<Row> row = table.row(name);
-    if (limit.isEmpty() || (row.isEmpty() && table.rows().size() >= COUNTERS_MAX)) {
+    if (limit.isEmpty() || (row.isEmpty() && !hasRoom(counter.get(), works.size()))) {
       return Optional.empty();
     }
     Row current = row.orElse(new Row(0, 0, Map.of()));
@@ -251,6 +261,14 @@ final class QuotaAllocator {
     Work work = new Work(current, window, limit.getAsInt(), leaderState);
     works.put(name, work);
     return Optional.of(work);
+  }
+
+  /**
+   * @param deciding number of counters in the current decision, which may all be new
+   */
+  private boolean hasRoom(QuotaCounter counter, int deciding) {
+    return table.rows().size() + deciding
+        < (counter.scope() == QuotaCounter.Scope.DOMAIN ? DOMAIN_COUNTERS_MAX : COUNTERS_MAX);
   }
 
   private Optional<QuotaGrant> answer(

@@ -13,7 +13,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Deletion of the rows of ended windows. */
+/** Limit of the rows, and deletion of the rows of ended windows. */
 final class QuotaAllocatorTest {
   private static final long NODE_EPOCH = 7;
   private static final long MINUTE = 60_000;
@@ -26,12 +26,16 @@ final class QuotaAllocatorTest {
   private long requests;
 
   private void ask(String domain, long nanos) {
+    request("domain:" + domain + " messages/minute", nanos);
+  }
+
+  private void request(String counter, long nanos) {
     allocator.add(
         new QuotaAllocator.Request(
             1,
             NODE_EPOCH,
             QuotaRequest.newBuilder()
-                .setCounter("domain:" + domain + " messages/minute")
+                .setCounter(counter)
                 .setRequestNumber(++requests)
                 .setLeast(1)
                 .setWaiting(1)
@@ -46,6 +50,21 @@ final class QuotaAllocatorTest {
     Batch batch = store.begin();
     table.apply(decision, batch);
     store.commit(batch, new AppliedPosition(1, ++index, index));
+  }
+
+  @Test
+  void i13_invented_sender_domains_leave_room_for_the_quotas_of_accounts() {
+    table.load(store);
+    for (int i = 1; i <= QuotaAllocator.COUNTERS_MAX; i++) {
+      ask("d" + i + ".example", 0);
+      if (i % 5000 == 0) {
+        decide(MINUTE);
+      }
+    }
+    assertThat(table.rows().size()).isEqualTo(QuotaAllocator.DOMAIN_COUNTERS_MAX);
+    request("account:shop messages/minute", 0);
+    decide(MINUTE);
+    assertThat(table.row("account:shop messages/minute")).isPresent();
   }
 
   /** Each minute 6,000 new domains send mail, which is more than one decision can answer. */
