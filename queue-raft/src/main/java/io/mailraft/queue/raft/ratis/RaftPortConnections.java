@@ -143,7 +143,6 @@ public final class RaftPortConnections implements AutoCloseable {
       context.fireChannelRead(bytes);
       Channel channel = context.channel();
       if (!authenticated && !channel.isWritable() && !members.contains(caller)) {
-        channel.config().setAutoRead(false);
         closeAtOnce(channel);
       }
     }
@@ -178,9 +177,9 @@ public final class RaftPortConnections implements AutoCloseable {
     }
   }
 
-  /** {@link Channel#close} would wait for the answer of the caller. */
+  /** Must run on the event loop. {@link Channel#close} would wait for the answer of the caller. */
   private static void closeAtOnce(Channel channel) {
-    channel.eventLoop().execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
+    channel.unsafe().close(channel.unsafe().voidPromise());
   }
 
   private void add(Channel channel) {
@@ -189,7 +188,7 @@ public final class RaftPortConnections implements AutoCloseable {
       return; // The caller has disconnected.
     }
     channel.pipeline().addFirst(new CallLimiter(caller));
-    Runnable close = () -> closeAtOnce(channel);
+    Runnable close = () -> channel.eventLoop().execute(() -> closeAtOnce(channel));
     unauthenticated.add(caller, close);
     open.put(caller, new Connection(close, Optional.empty()));
     var _ =
