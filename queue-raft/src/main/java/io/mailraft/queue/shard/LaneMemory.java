@@ -54,12 +54,18 @@ final class LaneMemory {
     }
     boolean started = false;
     try {
-      if (proposed.getAndAdd(needed) + counters.bytes() >= bytesMax.getAsLong()) {
+      long before = proposed.getAndAdd(needed);
+      if (counters.bytes() >= bytesMax.getAsLong()) {
         return CompletableFuture.failedFuture(
             new BusyException(
-                "queued mail has too many recipient domains: "
+                Shard.TOO_MANY_DOMAINS
+                    + ": "
                     + counters.lanes().size()
                     + " in this shard; wait, cancel mail or increase the heap"));
+      }
+      if (before + counters.bytes() >= bytesMax.getAsLong()) {
+        return CompletableFuture.failedFuture(
+            new BusyException("proposals in progress may need all memory for recipient domains"));
       }
       CompletableFuture<ApplyResult> result = group.apply(record);
       var _ = result.whenComplete((_, _) -> proposed.addAndGet(-needed));

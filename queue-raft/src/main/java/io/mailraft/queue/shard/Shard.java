@@ -60,6 +60,12 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    */
   public static final String CHUNKS_GONE = "chunks of the message are gone";
 
+  /**
+   * Prefix of the rejection of a record for whose domains there is no memory. Nodes of other
+   * versions compare this text, so it must not change.
+   */
+  public static final String TOO_MANY_DOMAINS = "queued mail has too many recipient domains";
+
   private static final Logger LOG = LoggerFactory.getLogger(Shard.class);
 
   /**
