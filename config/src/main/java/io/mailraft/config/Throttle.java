@@ -84,6 +84,11 @@ public record Throttle(
     };
   }
 
+  /** Returns whether these are the limits of an entry for MX hosts. */
+  public boolean isOfHosts() {
+    return patternOf(entry).startsWith(MX);
+  }
+
   /** Returns the same limits without the limit on connections. */
   Throttle rateOnly() {
     return connections.isEmpty()

@@ -16,8 +16,15 @@ final class ConnectionCharge {
   /** Whether it counts in the share of untested sites. */
   boolean untested;
 
-  ConnectionCharge(List<SiteLimits.ConnectionCap> caps) {
+  /** The host whose limits apply. */
+  String host;
+
+  /** Whether the attempt takes so long to reach a host that limits for MX hosts do not count it. */
+  boolean delayed;
+
+  ConnectionCharge(List<SiteLimits.ConnectionCap> caps, String host) {
     this.caps = caps;
+    this.host = host;
   }
 
   void startWaiting(HostExchange unanswered, long nowNanos) {

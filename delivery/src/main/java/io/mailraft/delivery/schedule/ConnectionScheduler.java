@@ -420,7 +420,7 @@ final class ConnectionScheduler {
   boolean shouldYield(PooledConnection pooled) {
     boolean hadTurn = pooled.transactions >= TURN_TRANSACTIONS;
     if (!pooled.charge().caps().isEmpty()
-        && (limits.excess(pooled.siteSource().siteLimits.caps()) > 0
+        && (limits.excess(pooled.charge().caps()) > 0
             || (hadTurn && limits.wanted(pooled.charge().caps(), pooled.siteSource())))) {
       return true;
     }

@@ -54,7 +54,7 @@ final class Site {
   private final Map<List<String>, SendPermitQueue.Entry> permitEntries = new HashMap<>(2);
   private final Set<DomainClaims> domainClaims = new LinkedHashSet<>();
   private final Optional<InetAddress> refusedBy;
-  private final String domain;
+  private String domain;
   private SiteKey key;
   private Route.ToSite route;
   private ReceiverPolicy policy;
@@ -62,6 +62,12 @@ final class Site {
 
   /** Mail to the site in the last seconds. */
   final TrafficMeter traffic = new TrafficMeter(System.nanoTime());
+
+  /**
+   * The host of the last connection attempt, at first the most preferred one. Further connections
+   * wait for the limits of this host.
+   */
+  String expectedHost;
 
   /** Connections being opened. */
   int opening;
@@ -128,6 +134,7 @@ final class Site {
     this.policy = policy;
     this.settings = settings;
     this.name = route.siteName();
+    this.expectedHost = route.hosts().getFirst().name();
   }
 
   /**
@@ -179,7 +186,7 @@ final class Site {
     route = fresh;
   }
 
-  /** Returns the throttles that apply to the site. */
+  /** Returns the throttles of the site as a whole. Those of one of its hosts can differ. */
   List<Throttle> binding() {
     return policy.limits();
   }
@@ -194,7 +201,7 @@ final class Site {
     return settings;
   }
 
-  /** Returns the domain for which the site was created. */
+  /** Returns a domain to which the throttles and settings of the site apply. */
   String domain() {
     return domain;
   }
@@ -202,6 +209,9 @@ final class Site {
   /** Replaces the throttles and settings. */
   void bind(SiteKey freshKey, ReceiverPolicy newPolicy, ReceiverSettings freshSettings) {
     key = freshKey;
+    if (!domainClaims.isEmpty()) {
+      domain = domainClaims.iterator().next().domain();
+    }
     policy = newPolicy;
     settings = freshSettings;
     for (DomainClaims claims : domainClaims) {

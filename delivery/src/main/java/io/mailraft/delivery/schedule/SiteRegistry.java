@@ -4,6 +4,7 @@ import io.mailraft.config.ReceiverAction;
 import io.mailraft.config.ReceiverPolicy;
 import io.mailraft.config.ReceiverSettings;
 import io.mailraft.config.SitePattern;
+import io.mailraft.config.Throttle;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.route.Route;
@@ -196,17 +197,91 @@ final class SiteRegistry {
   private void bind(SiteSource siteSource) {
     Site site = siteSource.site();
     pauseByAction(siteSource);
-    SiteLimits before = siteSource.siteLimits;
-    siteSource.siteLimits =
-        SiteLimits.of(plan, site.binding(), site.name(), siteSource.source().text());
-    siteSource.permitEntry = permitEntry(site, siteSource.siteLimits);
-    if (!siteSource.siteLimits.caps().equals(before.caps())) {
+    expect(siteSource, binding(site, site.expectedHost));
+    if (siteSource.charges().stream().anyMatch(one -> !one.caps().equals(caps(siteSource, one)))) {
       siteSource.idle().forEach(pooled -> limits.busy(pooled.charge().caps(), pooled));
       for (ConnectionCharge charge : siteSource.charges()) {
-        limits.recount(charge.caps(), siteSource.siteLimits.caps());
-        charge.caps(siteSource.siteLimits.caps());
+        List<SiteLimits.ConnectionCap> caps = caps(siteSource, charge);
+        limits.recount(charge.caps(), caps);
+        charge.caps(caps);
       }
       siteSource.idle().forEach(pooled -> limits.idle(pooled.charge().caps(), pooled));
+    }
+  }
+
+  /** Sets the limits for which further connections from a source wait. */
+  private void expect(SiteSource siteSource, List<Throttle> binding) {
+    Site site = siteSource.site();
+    siteSource.siteLimits = SiteLimits.of(plan, binding, site.name(), siteSource.source().text());
+    siteSource.permitEntry = permitEntry(site, siteSource.siteLimits);
+  }
+
+  /**
+   * Returns the throttles for mail to one host of a site. Anybody can list a host of a large
+   * receiver next to their own, so the other hosts of the site have no effect.
+   */
+  private List<Throttle> binding(Site site, String host) {
+    return site.binding().isEmpty() || site.route().hosts().size() == 1
+        ? site.binding()
+        : plan.receivers().of(site.domain(), List.of(host)).limits();
+  }
+
+  /** Returns the connection limits under which a connection has to be counted. */
+  private List<SiteLimits.ConnectionCap> caps(SiteSource siteSource, ConnectionCharge charge) {
+    List<Throttle> binding =
+        binding(siteSource.site(), charge.host).stream()
+            .filter(throttle -> !charge.delayed || !throttle.isOfHosts())
+            .toList();
+    return SiteLimits.of(plan, binding, siteSource.site().name(), siteSource.source().text())
+        .caps();
+  }
+
+  /**
+   * Counts a connection attempt under the limits of the host to which it connects. Returns false,
+   * and records the limit, if one of them is reached.
+   */
+  boolean useHost(SiteSource siteSource, ConnectionCharge charge, String host, long nowNanos) {
+    Site site = siteSource.site();
+    if (!host.equals(site.expectedHost)) {
+      List<Throttle> binding = binding(site, host);
+      if (!binding.equals(binding(site, site.expectedHost))) {
+        leavePermitQueues(site);
+        site.siteSources().values().forEach(each -> expect(each, binding));
+      }
+      site.expectedHost = host;
+    }
+    if (host.equals(charge.host) && !charge.delayed) {
+      return true;
+    }
+    charge.host = host;
+    charge.delayed = false;
+    List<SiteLimits.ConnectionCap> caps = caps(siteSource, charge);
+    keepOnly(site, charge, caps);
+    List<SiteLimits.ConnectionCap> missing =
+        caps.stream().filter(cap -> !charge.caps().contains(cap)).toList();
+    if (!missing.isEmpty()) {
+      siteSource.full(limits.enter(missing, siteSource), nowNanos);
+      if (siteSource.full.isPresent()) {
+        return false;
+      }
+    }
+    charge.caps(caps);
+    return true;
+  }
+
+  /** Removes a connection attempt that has not reached a host from the limits for MX hosts. */
+  void onDelayed(SiteSource siteSource, ConnectionCharge charge) {
+    charge.delayed = true;
+    keepOnly(siteSource.site(), charge, caps(siteSource, charge));
+  }
+
+  private void keepOnly(Site site, ConnectionCharge charge, List<SiteLimits.ConnectionCap> caps) {
+    List<SiteLimits.ConnectionCap> left =
+        charge.caps().stream().filter(cap -> !caps.contains(cap)).toList();
+    if (!left.isEmpty()) {
+      charge.caps(charge.caps().stream().filter(caps::contains).toList());
+      limits.leave(left);
+      clearReachedLimits(site);
     }
   }
 
@@ -253,21 +328,21 @@ final class SiteRegistry {
   }
 
   /**
-   * Returns the queue entry for the send permits of a connection. In a zone without a pool, the
-   * permits depend on the address of the connection.
+   * Returns the queue entry for the send permits of a connection. They depend on its host, and in a
+   * zone without a pool on its local address.
    */
   Optional<SendPermitQueue.Entry> permitEntry(PooledConnection pooled) {
     if (pooled.planNumber != planNumber) {
       SiteSource siteSource = pooled.siteSource();
-      String source = pooled.connection().route().source();
+      Site site = siteSource.site();
+      String source =
+          siteSource.source().inPool()
+              ? siteSource.source().text()
+              : pooled.connection().route().source();
       pooled.planNumber = planNumber;
       pooled.permitEntry =
-          !siteSource.source().inPool() && siteSource.permitEntry.isPresent()
-              ? permitEntry(
-                  siteSource.site(),
-                  SiteLimits.of(
-                      plan, siteSource.site().binding(), siteSource.site().name(), source))
-              : siteSource.permitEntry;
+          permitEntry(
+              site, SiteLimits.of(plan, binding(site, pooled.charge().host), site.name(), source));
     }
     return pooled.permitEntry;
   }
@@ -465,7 +540,8 @@ final class SiteRegistry {
    * connection limit is reached.
    */
   Optional<ConnectionCharge> acquire(SiteSource siteSource, long nowNanos) {
-    ConnectionCharge charge = new ConnectionCharge(siteSource.siteLimits.caps());
+    ConnectionCharge charge =
+        new ConnectionCharge(siteSource.siteLimits.caps(), siteSource.site().expectedHost);
     if (!charge.caps().isEmpty()) {
       siteSource.full(limits.enter(charge.caps(), siteSource), nowNanos);
       if (siteSource.full.isPresent()) {

@@ -609,6 +609,20 @@ public final class Zone
   public ConnectionAttempt.Listener attemptListener(ZoneConnections.Opening opening) {
     return new ConnectionAttempt.Listener() {
       @Override
+      public boolean useHost(String host) {
+        synchronized (lock) {
+          return connections.useHost(opening, host, System.nanoTime());
+        }
+      }
+
+      @Override
+      public void onDelayed() {
+        synchronized (lock) {
+          connections.onDelayed(opening);
+        }
+      }
+
+      @Override
       public void onConnected(SmtpConnection connection) {
         PooledConnection pooled;
         synchronized (lock) {
@@ -805,13 +819,9 @@ public final class Zone
     }
 
     @Override
-    public void onTimeout(SmtpReply reason) {
-      resources
-          .connectionContext()
-          .failures()
-          .mark(pooled.siteSource().source(), connection.remote(), reason);
+    public void onTimeout(SmtpReply reason, boolean answeredMail) {
       synchronized (lock) {
-        connections.onTimeout(pooled, System.nanoTime());
+        connections.onTimeout(pooled, reason, answeredMail, System.nanoTime());
       }
     }
 

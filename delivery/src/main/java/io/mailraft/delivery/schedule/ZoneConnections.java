@@ -6,6 +6,7 @@ import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.HostExchange;
+import io.mailraft.delivery.smtp.HostFailureCache;
 import io.mailraft.delivery.smtp.IdlePhase;
 import io.mailraft.delivery.smtp.SmtpConnection;
 import io.mailraft.delivery.smtp.SmtpTransaction;
@@ -384,6 +385,16 @@ final class ZoneConnections {
         security);
   }
 
+  /** Returns whether the limits of a host have room for a connection that is being opened. */
+  boolean useHost(Opening opening, String host, long nowNanos) {
+    return sites.useHost(opening.siteSource, opening.charge, host, nowNanos);
+  }
+
+  /** Called when a connection attempt takes long to reach a host. */
+  void onDelayed(Opening opening) {
+    sites.onDelayed(opening.siteSource, opening.charge);
+  }
+
   /** Adds a connection that was opened. */
   PooledConnection onConnected(Opening opening, SmtpConnection connection) {
     opening.end();
@@ -627,7 +638,11 @@ final class ZoneConnections {
         resources
             .connectionContext()
             .failures()
-            .mark(siteSource.source(), pooled.connection().remote(), refusal.get());
+            .markForSite(
+                siteSource.source(),
+                pooled.connection().remote(),
+                siteSource.site().name(),
+                refusal.get());
         pooled.hostRefuses = true;
       } else {
         siteSource.health().dead(refusal.get(), pooled.connection().route().host(), nowNanos);
@@ -650,9 +665,22 @@ final class ZoneConnections {
     return siteSource.refusedSenders.size() == 1 && siteSource.site().preferOtherSender(sender);
   }
 
-  /** Called when the host did not answer a command in time. */
-  void onTimeout(PooledConnection pooled, long nowNanos) {
+  /**
+   * Called when the host did not answer a command in time. With PIPELINING, one recipient can delay
+   * even the reply to MAIL, so that alone does not show that the host has failed.
+   */
+  void onTimeout(PooledConnection pooled, SmtpReply reason, boolean answeredMail, long nowNanos) {
     SiteSource siteSource = pooled.siteSource();
+    Site site = siteSource.site();
+    HostFailureCache hosts = resources.connectionContext().failures();
+    if (answeredMail
+        || siteSource.health().isTested(nowNanos)
+        || site.domainClaims().size() > 1
+        || !site.hasWaiting()) {
+      hosts.markSlow(siteSource.source(), pooled.connection().remote(), site.name());
+    } else {
+      hosts.markForSite(siteSource.source(), pooled.connection().remote(), site.name(), reason);
+    }
     siteSource.health().onSilence();
     var _ = siteSource.window().failed(siteSource.connected - 1, nowNanos);
   }

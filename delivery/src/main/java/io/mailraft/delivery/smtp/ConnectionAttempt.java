@@ -55,6 +55,7 @@ public final class ConnectionAttempt implements HostExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionAttempt.class);
   private static final int ADDRESSES_MAX = 10;
   private static final int LOOKUP_MILLIS = 1000;
+  private static final int DELAY_CHECK_MILLIS = 2000;
   private static final int WRITE_LOW_BYTES = 64 * 1024;
   private static final int WRITE_HIGH_BYTES = 192 * 1024;
   private static final SmtpReply LEASE_LOST =
@@ -76,8 +77,17 @@ public final class ConnectionAttempt implements HostExchange {
       ReplyClassifier classifier,
       ConversationTracer tracer) {}
 
-  /** Receives the result. Exactly one method is called, once, on the event loop. */
+  /** Receives the progress and exactly one result, on the event loop. */
   public interface Listener {
+
+    /** Counts the attempt under the limits of a host. Returns false if one of them is reached. */
+    boolean useHost(String host);
+
+    /**
+     * Called when the attempt still waits for DNS or TCP. It calls {@link #useHost} again before it
+     * talks to a host.
+     */
+    void onDelayed();
 
     /** Called when the connection is open and its host accepts mail. */
     void onConnected(SmtpConnection connection);
@@ -103,7 +113,7 @@ public final class ConnectionAttempt implements HostExchange {
     NOWHERE,
     /** No host could be reached, or none accepted mail. */
     UNREACHABLE,
-    /** The hosts have not answered the greeting or EHLO of other connections yet. */
+    /** The hosts have not answered other connections yet, or have reached a connection limit. */
     UNANSWERED,
     /** No host had answered when other sites needed the connection. */
     GAVE_WAY,
@@ -150,7 +160,12 @@ public final class ConnectionAttempt implements HostExchange {
   private record TlsFailure(
       InetSocketAddress remote, String hostName, TlsPolicy policy, SmtpReply reason) {}
 
+  /** A host that is tried after all others, because a transaction with it has timed out. */
+  private record SlowHost(
+      InetAddress address, String hostName, TlsPolicy policy, Optional<SmtpLogin> login) {}
+
   private final Context context;
+  private final String siteName;
   private final Route.ToSite site;
   private final ReceiverSettings settings;
   private final Source source;
@@ -164,6 +179,7 @@ public final class ConnectionAttempt implements HostExchange {
   private final Listener listener;
   private final ArrayDeque<Route.Host> hosts;
   private final ArrayDeque<TlsFailure> tlsFailures = new ArrayDeque<>();
+  private final ArrayDeque<SlowHost> slowHosts = new ArrayDeque<>();
   private final ArrayDeque<InetAddress> untried = new ArrayDeque<>();
   private volatile Progress progress;
   private String hostName = "";
@@ -178,6 +194,8 @@ public final class ConnectionAttempt implements HostExchange {
   private boolean unanswered;
   private boolean gaveWay;
   private boolean over;
+  private boolean triesSlowHosts;
+  private boolean delayed;
   private Optional<Channel> channel = Optional.empty();
   private Optional<SmtpConnection> connection = Optional.empty();
   private boolean unbound;
@@ -212,6 +230,7 @@ public final class ConnectionAttempt implements HostExchange {
       Listener listener) {
     this.context = context;
     this.site = site;
+    this.siteName = site.siteName();
     this.settings = settings;
     this.source = source;
     this.ipv6 = ipv6;
@@ -232,6 +251,39 @@ public final class ConnectionAttempt implements HostExchange {
 
   public void start() {
     loop.execute(this::nextHost);
+    if (!site.fixed()) {
+      scheduleDelayCheck();
+    }
+  }
+
+  private void scheduleDelayCheck() {
+    var _ = loop.schedule(this::checkDelay, DELAY_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** A stranger can list names that never resolve, and addresses that never answer. */
+  private void checkDelay() {
+    if (over) {
+      return;
+    }
+    if (!delayed && channel.filter(Channel::isActive).isEmpty()) {
+      delayed = true;
+      listener.onDelayed();
+    }
+    scheduleDelayCheck();
+  }
+
+  private boolean useHost(String name) {
+    delayed = false;
+    return listener.useHost(name);
+  }
+
+  /** Ends the attempt, because a less preferred host must not get the mail for this reason. */
+  private void onLimitReached(InetSocketAddress remote, String name) {
+    String host = text(remote, name);
+    connectFailed(
+        Failure.UNANSWERED,
+        new Reason(
+            SmtpReply.of(451, "4.4.5", "The connection limit for " + host + " is reached"), host));
   }
 
   /** Returns the progress of the attempt. Thread-safe. */
@@ -250,6 +302,16 @@ public final class ConnectionAttempt implements HostExchange {
   private void nextHost() {
     channel = Optional.empty();
     Route.Host host = hosts.poll();
+    if (host == null && !slowHosts.isEmpty()) {
+      SlowHost slow = slowHosts.remove();
+      triesSlowHosts = true;
+      hostName = slow.hostName();
+      policy = slow.policy();
+      login = slow.login();
+      untried.add(slow.address());
+      nextAddress();
+      return;
+    }
     if (host == null && clearText && !tlsFailures.isEmpty()) {
       TlsFailure last = tlsFailures.remove();
       hostName = last.hostName();
@@ -303,7 +365,7 @@ public final class ConnectionAttempt implements HostExchange {
     String text =
         excluded.refused().isPresent()
             ? "The site has no other host"
-            : "No host of " + site.siteName() + " can be reached";
+            : "No host of " + siteName + " can be reached";
     return new Reason(SmtpReply.of(451, "4.4.4", text), "");
   }
 
@@ -377,6 +439,7 @@ public final class ConnectionAttempt implements HostExchange {
             gaveWay = true;
             hosts.clear();
             untried.clear();
+            slowHosts.clear();
             tlsFailures.clear();
             SmtpReply reply = silence("yet");
             Reason why = new Reason(reply, progress.host());
@@ -476,8 +539,11 @@ public final class ConnectionAttempt implements HostExchange {
       return;
     }
     InetSocketAddress remote = new InetSocketAddress(address, site.port());
-    Optional<SmtpReply> cachedFailure = context.failures().of(source, remote);
-    if (cachedFailure.isPresent()) {
+    Optional<SmtpReply> cachedFailure = context.failures().of(source, remote, siteName);
+    if (!triesSlowHosts && context.failures().isSlow(source, remote, siteName)) {
+      slowHosts.add(new SlowHost(address, hostName, policy, login));
+      nextAddress();
+    } else if (cachedFailure.isPresent()) {
       remembered = true;
       recordReason(cachedFailure.get(), false, text(remote, hostName));
       nextAddress();
@@ -541,6 +607,10 @@ public final class ConnectionAttempt implements HostExchange {
       listener.onLeaseLost(LEASE_LOST);
       return;
     }
+    if (!useHost(hostName)) {
+      onLimitReached(remote, hostName);
+      return;
+    }
     Optional<PendingHandshakeLimit.Entry> entry =
         site.fixed() ? Optional.empty() : context.unanswered().enter(remote.getAddress());
     if (!site.fixed() && entry.isEmpty()) {
@@ -589,7 +659,11 @@ public final class ConnectionAttempt implements HostExchange {
     channel = Optional.of(connecting.channel());
     connecting.addListener(
         done -> {
-          if (done.isSuccess()) {
+          if (done.isSuccess() && delayed && !useHost(name)) {
+            entry.ifPresent(counted -> counted.end(true));
+            var _ = connecting.channel().close();
+            onLimitReached(remote, name);
+          } else if (done.isSuccess()) {
             startHandshake(
                 connecting.channel(), decoder, remote, name, tlsFailure, entry, begunNanos);
           } else {
@@ -635,6 +709,7 @@ public final class ConnectionAttempt implements HostExchange {
         String.valueOf(cause.getMessage()));
     unbound = true;
     recordReason(refusal(remote, name, cause), false, text(remote, name));
+    slowHosts.clear();
     hosts.clear();
     untried.clear();
     nextHost();

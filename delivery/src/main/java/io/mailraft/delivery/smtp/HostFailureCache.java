@@ -11,6 +11,9 @@ import java.util.Optional;
 /**
  * Cache of hosts that failed for a source. For one minute no connection is opened from that source
  * to that host, and the cached reply counts as the reply of the host. Thread-safe.
+ *
+ * <p>A failure in a transaction can be caused by its envelope or content, and anybody can give the
+ * host another name. So it concerns one site.
  */
 public final class HostFailureCache {
   private static final Duration REMEMBERED = Duration.ofSeconds(60);
@@ -20,27 +23,50 @@ public final class HostFailureCache {
 
   private static final int HOST_BYTES = 250;
 
-  private record Pair(String source, InetSocketAddress host) {}
+  private static final int SLOW_HOSTS_MAX = 5_000;
+  private static final String ALL_SITES = "";
 
-  private final Cache<Pair, SmtpReply> dead =
+  private record Key(String source, InetSocketAddress host, String site) {}
+
+  private final Cache<Key, SmtpReply> dead =
       Caffeine.newBuilder()
           .maximumWeight(CACHE_BYTES_MAX)
-          .weigher((Pair pair, SmtpReply reply) -> HOST_BYTES + reply.heapBytes())
+          .weigher(
+              (Key key, SmtpReply reply) -> HOST_BYTES + key.site().length() + reply.heapBytes())
           .expireAfterWrite(REMEMBERED)
           .build();
 
+  private final Cache<Key, Boolean> slow =
+      Caffeine.newBuilder().maximumSize(SLOW_HOSTS_MAX).expireAfterWrite(REMEMBERED).build();
+
   private Optional<Long> loggedNanos = Optional.empty();
 
-  Optional<SmtpReply> of(Source source, InetSocketAddress host) {
-    return Optional.ofNullable(dead.getIfPresent(new Pair(source.text(), host)));
+  Optional<SmtpReply> of(Source source, InetSocketAddress host, String site) {
+    return Optional.ofNullable(dead.getIfPresent(new Key(source.text(), host, ALL_SITES)))
+        .or(() -> Optional.ofNullable(dead.getIfPresent(new Key(source.text(), host, site))));
   }
 
-  public void mark(Source source, InetSocketAddress host, SmtpReply reply) {
-    dead.put(new Pair(source.text(), host), reply);
+  /** Records a failure before the first transaction. */
+  void mark(Source source, InetSocketAddress host, SmtpReply reply) {
+    markForSite(source, host, ALL_SITES, reply);
+  }
+
+  /** Records that a host does not begin the transactions of a site. */
+  public void markForSite(Source source, InetSocketAddress host, String site, SmtpReply reply) {
+    dead.put(new Key(source.text(), host, site), reply);
+  }
+
+  /** Records a timeout that one recipient may have caused. The site tries the host last. */
+  public void markSlow(Source source, InetSocketAddress host, String site) {
+    slow.put(new Key(source.text(), host, site), true);
+  }
+
+  boolean isSlow(Source source, InetSocketAddress host, String site) {
+    return slow.getIfPresent(new Key(source.text(), host, site)) != null;
   }
 
   void clear(Source source, InetSocketAddress host) {
-    dead.invalidate(new Pair(source.text(), host));
+    dead.invalidate(new Key(source.text(), host, ALL_SITES));
   }
 
   /** Returns whether to log that this node cannot open sockets: at most once a minute. */

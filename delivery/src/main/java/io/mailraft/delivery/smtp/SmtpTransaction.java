@@ -152,8 +152,12 @@ public final class SmtpTransaction<R extends Recipient>
      */
     void onMailAnswered(String sender, Optional<SmtpReply> refusal);
 
-    /** Called when the host did not answer a command in time. */
-    void onTimeout(SmtpReply reason);
+    /**
+     * Called when the host did not answer a command in time.
+     *
+     * @param answeredMail whether the host has answered anything in this transaction
+     */
+    void onTimeout(SmtpReply reason, boolean answeredMail);
 
     /** Called when the host has accepted the message for these recipients. */
     void onDelivered(List<R> recipients, SmtpReply reply);
@@ -955,7 +959,7 @@ public final class SmtpTransaction<R extends Recipient>
       return;
     }
     if (silent) {
-      listener.onTimeout(reason);
+      listener.onTimeout(reason, repliesRead > 0);
     }
     if (was == State.DOT) {
       deferInDoubt(remaining, reason.text());
