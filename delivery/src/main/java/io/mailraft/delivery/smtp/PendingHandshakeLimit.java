@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Limit on the connections to one address that have not completed their handshake: greeting, EHLO
- * reply and TLS. Hosts that have answered recently are exempt. IPv6 addresses count by /64.
+ * reply and TLS. IPv6 addresses count by /64. An address that has answered recently is exempt, whatever its neighbours do.
  * Thread-safe.
  */
 public final class PendingHandshakeLimit {
@@ -27,11 +27,11 @@ public final class PendingHandshakeLimit {
 
   /** A counted connection. */
   final class Entry {
-    private final InetAddress network;
+    private final InetAddress address;
     private boolean ended;
 
-    private Entry(InetAddress network) {
-      this.network = network;
+    private Entry(InetAddress address) {
+      this.address = address;
     }
 
     /** Stops counting the connection; only the first call has an effect. */
@@ -39,11 +39,11 @@ public final class PendingHandshakeLimit {
       synchronized (PendingHandshakeLimit.this) {
         if (!ended) {
           ended = true;
-          open.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
+          open.computeIfPresent(network(address), (key, count) -> count == 1 ? null : count - 1);
           if (answered) {
-            answering.put(network, true);
+            answering.put(address, true);
           } else {
-            answering.invalidate(network);
+            answering.invalidate(address);
           }
         }
       }
@@ -54,11 +54,11 @@ public final class PendingHandshakeLimit {
   synchronized Optional<Entry> enter(InetAddress address) {
     InetAddress network = network(address);
     int count = open.getOrDefault(network, 0);
-    if (count >= CONNECTIONS_MAX && answering.getIfPresent(network) == null) {
+    if (count >= CONNECTIONS_MAX && answering.getIfPresent(address) == null) {
       return Optional.empty();
     }
     open.put(network, count + 1);
-    return Optional.of(new Entry(network));
+    return Optional.of(new Entry(address));
   }
 
   /** Returns the network under which an address counts: itself, or its IPv6 /64. */

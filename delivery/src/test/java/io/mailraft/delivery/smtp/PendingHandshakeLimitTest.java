@@ -19,4 +19,15 @@ class PendingHandshakeLimitTest {
       assertThat(limit.enter(InetAddress.ofLiteral("2001:db8:0:1::1"))).isPresent();
     }
   }
+
+  @Test
+  void i13_silent_addresses_do_not_block_a_host_in_their_network_that_answers() {
+    PendingHandshakeLimit limit = new PendingHandshakeLimit();
+    InetAddress host = InetAddress.ofLiteral("2001:db8::25");
+    limit.enter(host).orElseThrow().end(true);
+    limit.enter(InetAddress.ofLiteral("2001:db8::1")).orElseThrow().end(false);
+    assertThat(limit.enter(InetAddress.ofLiteral("2001:db8::2"))).isPresent();
+    assertThat(limit.enter(InetAddress.ofLiteral("2001:db8::3"))).isPresent();
+    assertThat(limit.enter(host)).isPresent();
+  }
 }
