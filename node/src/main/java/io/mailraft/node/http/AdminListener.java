@@ -1,5 +1,6 @@
 package io.mailraft.node.http;
 
+import com.linecorp.armeria.common.ExchangeType;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
@@ -8,8 +9,10 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.RoutingContext;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -40,6 +43,23 @@ final class AdminListener {
   private static final int UNAUTHENTICATED_CONNECTIONS_MAX = 64;
 
   private AdminListener() {}
+
+  /** Without this, the server would collect the body of a call before the token is checked. */
+  private static final class Streamed extends SimpleDecoratingHttpService {
+    Streamed(HttpService delegate) {
+      super(delegate);
+    }
+
+    @Override
+    public ExchangeType exchangeType(RoutingContext context) {
+      return ExchangeType.BIDI_STREAMING;
+    }
+
+    @Override
+    public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
+      return unwrap().serve(context, request);
+    }
+  }
 
   /**
    * Builds the server without starting it.
@@ -72,7 +92,8 @@ final class AdminListener {
                 // Excludes gRPC-Web and JSON, which web pages can send.
                 .supportedSerializationFormats(GrpcSerializationFormats.PROTO)
                 .useBlockingTaskExecutor(true)
-                .build())
+                .build(),
+            Streamed::new)
         .decorator(
             (delegate, context, request) -> {
               if (!token.matches(request.headers().get(HttpHeaderNames.AUTHORIZATION))) {

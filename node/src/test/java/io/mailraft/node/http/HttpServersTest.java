@@ -8,6 +8,7 @@ import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.BindableService;
 import io.grpc.Status;
@@ -252,6 +253,18 @@ class HttpServersTest {
         assertThat(client.get("/a?a" + "&a".repeat(199)).status().code()).isEqualTo(200);
         assertThat(client.get("/a?a" + "&a".repeat(200)).status().code()).isEqualTo(400);
       }
+    }
+  }
+
+  @Test
+  void i13_the_admin_listener_checks_the_token_before_it_reads_a_body() throws Exception {
+    try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK)) {
+      var endless =
+          com.linecorp.armeria.common.HttpRequest.streaming(
+              HttpMethod.POST, "/mailraft.admin.v1.Admin/Status");
+      WebClient client = WebClient.of("h2c://" + LOOPBACK + ":" + servers.adminPort());
+      var answer = client.execute(endless).aggregate().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      assertThat(answer.status().code()).isEqualTo(401);
     }
   }
 
