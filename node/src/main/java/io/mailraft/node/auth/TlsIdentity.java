@@ -26,6 +26,9 @@ public final class TlsIdentity {
   /** Enabled TLS versions (RFC 8996). */
   public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
+  /** Only clients without session tickets need the cache. They choose the size of their entries. */
+  private static final int CACHED_SESSIONS_MAX = 50;
+
   private static final char[] NO_PASSWORD = {};
   private static final byte[] TEST_DATA = "proof".getBytes(StandardCharsets.US_ASCII);
 
@@ -88,6 +91,7 @@ public final class TlsIdentity {
       keys.init(store, NO_PASSWORD);
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(keys.getKeyManagers(), null, null);
+      context.getServerSessionContext().setSessionCacheSize(CACHED_SESSIONS_MAX);
       return new Loaded(pair, context);
     } catch (GeneralSecurityException | RuntimeException e) {
       throw new IOException(

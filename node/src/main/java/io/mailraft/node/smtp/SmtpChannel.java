@@ -1,6 +1,7 @@
 package io.mailraft.node.smtp;
 
 import io.mailraft.node.auth.TlsIdentity;
+import io.mailraft.node.submission.HeapReservation;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -86,7 +87,7 @@ final class SmtpChannel {
    */
   SmtpChannel(Socket socket, InputStream in, OutputStream out, long writeNanos) {
     this.socket = socket;
-    this.in = in;
+    this.in = new YieldingInput(in);
     this.out = out;
     this.writeNanos = writeNanos;
   }
@@ -96,26 +97,31 @@ final class SmtpChannel {
    * output is sent through TLS.
    *
    * @param nanos timeout of the whole handshake
+   * @param heap reservation for a large handshake; the caller keeps it until the session ends
    * @return whether the handshake succeeded; otherwise, input and output have ended
    */
-  boolean startTls(SSLContext context, long nanos) {
+  boolean startTls(SSLContext context, long nanos, HeapReservation heap) {
     start = 0;
     end = 0;
     writing = true; // After the deadline, expire then closes the socket, which ends the handshake.
     deadline(nanos);
+    HandshakeInput limited = new HandshakeInput(in, heap);
     try {
       SSLSocket secured =
           (SSLSocket)
               context
                   .getSocketFactory()
                   .createSocket(
-                      new UnderlyingSocket(socket, in, out), InputStream.nullInputStream(), false);
+                      new UnderlyingSocket(socket, limited, out),
+                      InputStream.nullInputStream(),
+                      false);
       SSLParameters parameters = secured.getSSLParameters();
       parameters.setProtocols(TlsIdentity.PROTOCOLS.toArray(String[]::new));
       parameters.setUseCipherSuitesOrder(true);
       secured.setSSLParameters(parameters);
       phase.set(Phase.IDLE);
       secured.startHandshake();
+      limited.complete();
       in = secured.getInputStream();
       out = secured.getOutputStream();
       tls = Optional.of(secured);

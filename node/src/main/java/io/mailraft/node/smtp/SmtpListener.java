@@ -281,7 +281,7 @@ public final class SmtpListener implements AutoCloseable {
 
     @Override
     public void onSessionEnd(Session session) {
-      ((ClientSocket) session.getSocket()).smtpSession().endTransaction();
+      ((ClientSocket) session.getSocket()).smtpSession().release();
     }
   }
 }

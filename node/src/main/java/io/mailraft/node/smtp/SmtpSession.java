@@ -65,6 +65,7 @@ final class SmtpSession {
   private boolean extended;
   private Optional<Account> account = Optional.empty();
   private HookDecision connectDecision = HookDecision.NONE;
+  private Optional<HeapReservation> tlsHeap = Optional.empty();
   private int failedLogins;
   private int forgedAddresses;
   private boolean begun;
@@ -224,10 +225,18 @@ final class SmtpSession {
     helo = Optional.empty();
     extended = false;
     account = Optional.empty();
+    HeapReservation heap = heap();
+    tlsHeap = Optional.of(heap);
     if (!channel.startTls(
-        identity.context(), listenerContext.config().commandTimeout().toNanos())) {
+        identity.context(), listenerContext.config().commandTimeout().toNanos(), heap)) {
       finish();
     }
+  }
+
+  /** Releases the memory that the session has reserved, after its end. */
+  void release() {
+    endTransaction();
+    tlsHeap.ifPresent(HeapReservation::close);
   }
 
   /** Sets the account after a successful login. */

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -40,6 +41,11 @@ final class RawClient implements AutoCloseable {
 
   /** Starts TLS without STARTTLS. Accepts any certificate. */
   RawClient underTls(String... protocols) throws IOException {
+    return underTls(List.of(), protocols);
+  }
+
+  /** Starts TLS with a ClientHello that names the application protocols. */
+  RawClient underTls(List<String> applications, String... protocols) throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {new TrustAll()}, null);
@@ -49,6 +55,9 @@ final class RawClient implements AutoCloseable {
       if (protocols.length > 0) {
         secured.setEnabledProtocols(protocols);
       }
+      SSLParameters parameters = secured.getSSLParameters();
+      parameters.setApplicationProtocols(applications.toArray(String[]::new));
+      secured.setSSLParameters(parameters);
       secured.startHandshake();
       return new RawClient(secured);
     } catch (GeneralSecurityException e) {

@@ -2,9 +2,11 @@ package io.mailraft.node.smtp;
 
 import static io.mailraft.node.smtp.AccessRun.ALICE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.mailraft.config.ListenerAuth;
 import io.mailraft.node.auth.AccessFixtures;
+import io.mailraft.node.submission.HeapBudget;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import javax.net.ssl.SSLSocket;
@@ -147,6 +150,38 @@ class StartTlsTest {
             });
     implicit.connect().expectClosed();
     Listener.await(() -> implicit.events.openSessions.get() == 0);
+  }
+
+  @Test
+  void i13_a_huge_handshake_ends_the_connection() throws Exception {
+    Listener listener = run.withTls().listen(ListenerAuth.OPTIONAL);
+    assertThatIOException().isThrownBy(() -> handshake(listener, 20));
+  }
+
+  @Test
+  void i13_large_handshakes_share_the_heap_budget_and_ordinary_ones_do_not_need_it()
+      throws Exception {
+    int bytes = 1 << 20;
+    HeapBudget heap = new HeapBudget(bytes);
+    Listener listener =
+        run.withTls().listen(ListenerAuth.OPTIONAL, settings -> settings.heap = heap);
+    RawClient ordinary = handshake(listener, 1);
+    assertThat(heap.freeBytes()).isEqualTo(bytes);
+
+    RawClient large = handshake(listener, 12);
+    assertThatIOException().isThrownBy(() -> handshake(listener, 12));
+
+    large.ask("QUIT", "221 ");
+    ordinary.ask("QUIT", "221 ");
+    Listener.await(() -> heap.freeBytes() == bytes);
+  }
+
+  private static RawClient handshake(Listener listener, int additionalKib) throws IOException {
+    RawClient client = listener.greeted();
+    client.ask("STARTTLS", "220 ");
+    RawClient secured = client.underTls(Collections.nCopies(4 * additionalKib, "x".repeat(255)));
+    secured.ask("NOOP", "250 ");
+    return secured;
   }
 
   /** Reads until the connection is closed or reset. */
