@@ -105,11 +105,7 @@ final class ReplicatedUpload implements Upload {
       throw interrupted(e);
     }
     // A message with one chunk probably fills the next one, too, so it gets a full buffer at once.
-    // Enough memory must remain for the first pieces of other uploads.
-    boolean whole =
-        chunks > 0
-            && memory.free() >= 2 * pieces(CHUNK_BYTES)
-            && memory.tryAllocate(pieces(CHUNK_BYTES - FIRST_BYTES));
+    boolean whole = chunks > 0 && memory.tryAllocate(pieces(CHUNK_BYTES - FIRST_BYTES));
     buffer = new byte[whole ? CHUNK_BYTES : FIRST_BYTES];
     filled = 0;
   }

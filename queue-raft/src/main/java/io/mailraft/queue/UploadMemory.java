@@ -9,17 +9,21 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Memory is allocated in pieces. Only an upload without any piece waits for memory. An upload
  * that needs more than it can get stores its buffer as a chunk first, which releases its pieces.
- * Uploads can therefore not deadlock.
+ * Uploads can therefore not deadlock. Half of the memory is kept for first pieces, because clients
+ * that stop sending keep their buffers. This half has a piece for each SMTP session that fits into
+ * the heap.
  */
 final class UploadMemory {
   /** Size of a piece, in bytes. */
   static final int PIECE_BYTES = 16 << 10;
 
   private final Semaphore pieces;
+  private final int keptForFirstPieces;
 
   UploadMemory(long bytes) {
-    this.pieces =
-        new Semaphore((int) Math.min(Integer.MAX_VALUE, Math.max(64, bytes / PIECE_BYTES)));
+    int count = Math.clamp(bytes / PIECE_BYTES, 64, Integer.MAX_VALUE);
+    this.pieces = new Semaphore(count);
+    this.keptForFirstPieces = count / 2;
   }
 
   /** Waits for one piece. Returns false after a timeout. The caller must not hold other pieces. */
@@ -27,14 +31,9 @@ final class UploadMemory {
     return pieces.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Returns the number of free pieces. */
-  int free() {
-    return pieces.availablePermits();
-  }
-
   /** Allocates more pieces without waiting. Returns false if too few are free. */
-  boolean tryAllocate(int count) {
-    return pieces.tryAcquire(count);
+  synchronized boolean tryAllocate(int count) {
+    return pieces.availablePermits() - count >= keptForFirstPieces && pieces.tryAcquire(count);
   }
 
   void release(int count) {
