@@ -69,7 +69,17 @@ public final class TestAuthority {
    * Certificate of a server, and its TLS context. The server also sends the certificate of the
    * authority.
    */
-  public record Server(X509Certificate certificate, SSLContext context) {}
+  public record Server(List<X509Certificate> certificates, SSLContext context) {
+    /** Returns the certificate of the server itself. */
+    public X509Certificate certificate() {
+      return certificates.getFirst();
+    }
+
+    /** Returns the certificates that the server sends. */
+    public X509Certificate[] chain() {
+      return certificates.toArray(X509Certificate[]::new);
+    }
+  }
 
   /** Certificate and its key. */
   record Issued(X509Certificate certificate, PrivateKey key) {
@@ -239,7 +249,7 @@ public final class TestAuthority {
       keys.init(store, NO_PASSWORD);
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(keys.getKeyManagers(), null, null);
-      return new Server(chain[0], context);
+      return new Server(List.of(chain), context);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot create a TLS context", e);
     }

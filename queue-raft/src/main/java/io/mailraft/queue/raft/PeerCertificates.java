@@ -324,42 +324,46 @@ public final class PeerCertificates {
    * clients.
    */
   private final class Trust extends X509ExtendedTrustManager {
+    private X509Certificate[] signed(X509Certificate[] chain) throws CertificateException {
+      return SignedChain.of(chain, List.of(getAcceptedIssuers()));
+    }
+
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
-      current.trust().checkClientTrusted(chain, authType, engine);
+      current.trust().checkClientTrusted(signed(chain), authType, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
-      current.trust().checkServerTrusted(chain, authType, engine);
+      current.trust().checkServerTrusted(signed(chain), authType, engine);
       checkMember(chain[0]);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
-      current.trust().checkClientTrusted(chain, authType, socket);
+      current.trust().checkClientTrusted(signed(chain), authType, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
-      current.trust().checkServerTrusted(chain, authType, socket);
+      current.trust().checkServerTrusted(signed(chain), authType, socket);
       checkMember(chain[0]);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType)
         throws CertificateException {
-      current.trust().checkClientTrusted(chain, authType);
+      current.trust().checkClientTrusted(signed(chain), authType);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType)
         throws CertificateException {
-      current.trust().checkServerTrusted(chain, authType);
+      current.trust().checkServerTrusted(signed(chain), authType);
       checkMember(chain[0]);
     }
 

@@ -1,7 +1,6 @@
 package io.mailraft.queue.raft;
 
 import java.net.Socket;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PublicKey;
@@ -99,16 +98,7 @@ final class PinnedAuthority extends X509ExtendedTrustManager {
   private boolean isIssued(X509Certificate certificate, List<X509Certificate> authorities) {
     return authorities.stream()
         .filter(each -> MessageDigest.isEqual(fingerprint(each), fingerprint))
-        .anyMatch(authority -> isSigned(certificate, authority));
-  }
-
-  private static boolean isSigned(X509Certificate certificate, X509Certificate authority) {
-    try {
-      certificate.verify(authority.getPublicKey());
-      return true;
-    } catch (GeneralSecurityException e) {
-      return false;
-    }
+        .anyMatch(authority -> SignedChain.isSigned(certificate, authority));
   }
 
   @Override

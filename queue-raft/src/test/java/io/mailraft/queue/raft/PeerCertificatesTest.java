@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.config.PeerCertificateFiles;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.testkit.PeerCertificate;
+import io.mailraft.testkit.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.KeyManager;
@@ -19,6 +22,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -91,5 +95,28 @@ class PeerCertificatesTest {
     assertThatThrownBy(() -> PeerCertificates.open(swapped))
         .isInstanceOf(StoreException.class)
         .hasMessageContaining(first.key() + " has no PEM certificate");
+  }
+
+  @Test
+  void i13_no_path_is_searched_in_the_certificates_of_a_stranger() throws Exception {
+    X509TrustManager trust = (X509TrustManager) PeerCertificates.open(files).trustManager();
+    X509Certificate[] chain =
+        TestAuthority.create("unknown").issueThrough(4, 2, 0, "n1.example").chain();
+    assertThatThrownBy(() -> trust.checkClientTrusted(chain, "EC"))
+        .hasMessageContaining("no authority of the cluster has signed");
+    assertThatThrownBy(() -> trust.checkServerTrusted(chain, "UNKNOWN"))
+        .hasMessageContaining("no authority of the cluster has signed");
+  }
+
+  @Test
+  void certificates_can_have_intermediate_authorities() throws Exception {
+    TestAuthority root = TestAuthority.create("root");
+    Files.writeString(
+        first.authority(),
+        "-----BEGIN CERTIFICATE-----\n"
+            + Base64.getMimeEncoder().encodeToString(root.certificate().getEncoded())
+            + "\n-----END CERTIFICATE-----\n");
+    X509TrustManager trust = (X509TrustManager) PeerCertificates.open(files).trustManager();
+    trust.checkClientTrusted(root.issueThrough(3, 1, 0, "n1.example").chain(), "EC");
   }
 }
