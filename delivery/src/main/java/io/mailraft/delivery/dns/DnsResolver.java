@@ -287,7 +287,8 @@ public final class DnsResolver {
     return records.isEmpty() ? new Answer.NoData() : new Answer.Found(records, reliable);
   }
 
-  private static int heapBytes(Answer answer) {
+  /** Returns the approximate heap use of an answer. */
+  public static int heapBytes(Answer answer) {
     return ANSWER_BYTES
         + (answer instanceof Answer.Found found
             ? found.records().stream().mapToInt(DnsResolver::recordBytes).sum()

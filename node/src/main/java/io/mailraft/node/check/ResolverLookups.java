@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
 import org.xbill.DNS.MXRecord;
@@ -25,8 +26,8 @@ import org.xbill.DNS.Type;
  * Lookups of one check with the DNS client of the node. The first lookup of a name does not use the
  * cache of the node, so that a check finds records that were published a moment ago.
  *
- * <p>The checked domain decides what is looked up, for example in its SPF record. So the time and
- * the number of lookups of a check are limited.
+ * <p>The checked domain decides what is looked up, for example in its SPF record. So the time, the
+ * number of lookups and the size of the answers of a check are limited.
  */
 final class ResolverLookups implements DnsLookups {
   /** Timeout of one lookup. */
@@ -41,6 +42,10 @@ final class ResolverLookups implements DnsLookups {
   /** Limit of different lookups. A cluster with a hundred sources needs a few hundred. */
   static final int LOOKUPS_MAX = 1_000;
 
+  /** Heap use of the answers, which a check keeps, after which it starts no more lookups. */
+  private static final int ANSWER_BYTES_MAX = 2 << 20;
+
+  private final AtomicLong answerBytes = new AtomicLong();
   private final DnsResolver dns;
   private final Duration checkTimeout;
   private final long deadlineNanoTime;
@@ -73,12 +78,19 @@ final class ResolverLookups implements DnsLookups {
     };
   }
 
+  @SuppressWarnings("ThreadPriorityCheck") // See the comment at the call.
   private DnsResolver.Answer answer(String name, RecordType type) throws DnsFailureException {
     Question question = new Question(name, type);
     if (answers.size() >= LOOKUPS_MAX && !answers.containsKey(question)) {
       throw new DnsFailureException(
           "the check needs more than " + LOOKUPS_MAX + " DNS lookups, and ended before " + name);
     }
+    if (answerBytes.get() > ANSWER_BYTES_MAX && !answers.containsKey(question)) {
+      throw new DnsFailureException(
+          "the DNS answers are too large, so the check ended before " + name);
+    }
+    // A known answer needs no wait, and the virtual thread would keep its carrier for all sources.
+    Thread.yield();
     long leftNanos = deadlineNanoTime - System.nanoTime();
     if (leftNanos <= 0) {
       throw new DnsFailureException(
@@ -90,7 +102,9 @@ final class ResolverLookups implements DnsLookups {
     long timeoutNanos = Math.min(leftNanos, TIMEOUT.toNanos());
     try {
       return answers
-          .computeIfAbsent(question, _ -> dns.lookupAgain(name, Type.value(type.name())))
+          .computeIfAbsent(
+              question,
+              _ -> dns.lookupAgain(name, Type.value(type.name())).thenApply(this::counted))
           .get(timeoutNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       throw new DnsFailureException(
@@ -101,6 +115,11 @@ final class ResolverLookups implements DnsLookups {
     } catch (ExecutionException e) {
       throw new IllegalStateException("lookups never fail with an exception", e);
     }
+  }
+
+  private DnsResolver.Answer counted(DnsResolver.Answer answer) {
+    answerBytes.addAndGet(DnsResolver.heapBytes(answer));
+    return answer;
   }
 
   private static int preference(Record record) {

@@ -25,6 +25,9 @@ final class SpfEvaluation {
   /** Limit of the MX hosts of a domain, and of the names of an address. */
   private static final int HOSTS_MAX = 10;
 
+  /** Limit of a record, for the time of its evaluation. RFC 7208 3.4 recommends 450 octets. */
+  private static final int RECORD_CHARS_MAX = 8192;
+
   private static final int LABEL_CHARS_MAX = 63;
   private static final int NAME_CHARS_MAX = 253;
 
@@ -75,6 +78,10 @@ final class SpfEvaluation {
     }
     if (records.size() > 1) {
       throw SpfException.permanent(domain + " has " + records.size() + " SPF records");
+    }
+    if (records.getFirst().length() > RECORD_CHARS_MAX) {
+      throw SpfException.permanent(
+          "the SPF record of " + domain + " has more than " + RECORD_CHARS_MAX + " characters");
     }
     SpfRecord record = SpfRecord.parse(records.getFirst());
     for (Directive directive : record.directives()) {

@@ -10,6 +10,7 @@ import io.mailraft.node.check.DnsLookups.RecordType;
 import io.mailraft.testkit.FakeDnsServer;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,5 +61,17 @@ class ResolverLookupsTest {
         .isInstanceOf(DnsFailureException.class)
         .hasMessageContaining("the check took longer");
     assertThat(server.queries("mail.example.com")).isZero();
+  }
+
+  @Test
+  void i13_further_lookups_fail_after_very_large_answers() throws Exception {
+    server.txt("large.example.com", Collections.nCopies(40_000, ""));
+    server.txt("second.example.com", Collections.nCopies(40_000, ""));
+    ResolverLookups lookups = new ResolverLookups(resolver, Duration.ofMinutes(1));
+    assertThat(lookups.lookup("large.example.com", RecordType.TXT)).hasSize(1);
+    assertThat(lookups.lookup("second.example.com", RecordType.TXT)).hasSize(1);
+    assertThatThrownBy(() -> lookups.lookup("mail.example.com", RecordType.A))
+        .isInstanceOf(DnsFailureException.class)
+        .hasMessageContaining("too large");
   }
 }

@@ -121,4 +121,10 @@ class SpfEvaluationTest {
         .evaluate("example.com");
     assertThat(asked).hasSize(4);
   }
+
+  @Test
+  void i13_a_huge_record_is_not_evaluated() {
+    String record = "example.com TXT v=spf1 exists:" + "%{S}".repeat(3_000) + " -all";
+    assertThat(evaluate(record, "192.0.2.10").problem()).contains("more than 8192 characters");
+  }
 }
