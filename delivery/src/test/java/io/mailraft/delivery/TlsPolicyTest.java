@@ -181,7 +181,7 @@ final class TlsPolicyTest {
     policies.policy("strict.example", ENFORCE);
     dns.mx("strict.example", 10, MX);
     TestAuthority unknown = TestAuthority.create("unknown");
-    try (SmtpSink sink = sink(unknown.issueThrough(2, 4, 0, MX));
+    try (SmtpSink sink = sink(unknown.issueThrough(2, 3, 0, MX));
         Rig rig = rig(sink).start()) {
       assertDeferred(deliver(rig, "strict.example"), "more than 2 certificates for one subject");
     }

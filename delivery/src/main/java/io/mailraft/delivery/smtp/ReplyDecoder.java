@@ -29,6 +29,7 @@ final class ReplyDecoder extends ByteToMessageDecoder {
   private int lineCount;
   private int keptChars;
   private int scanned;
+  private long decodedBytes;
   private boolean irregular;
 
   @Override
@@ -45,6 +46,7 @@ final class ReplyDecoder extends ByteToMessageDecoder {
       return;
     }
     scanned = 0;
+    decodedBytes += length + 1;
     in.readerIndex(end + 1);
     if (length > 0 && in.getByte(start + length - 1) == '\r') {
       length--;
@@ -78,6 +80,11 @@ final class ReplyDecoder extends ByteToMessageDecoder {
       lineCount = 0;
       keptChars = 0;
     }
+  }
+
+  /** Returns the size of all complete lines so far. */
+  long decodedBytes() {
+    return decodedBytes;
   }
 
   /** Returns whether a reply had lines without a code. */

@@ -10,6 +10,7 @@ import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.tls.CertificateProblem;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.delivery.trace.ConversationTracer;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -62,6 +63,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private Optional<SmtpReply> tlsFailure = Optional.empty();
   private boolean over;
   private int messages;
+  private long replies;
   private boolean alternative;
   private long readySinceNanos = System.nanoTime();
   private volatile long awaitsSinceNanos;
@@ -254,7 +256,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
 
   void secure(SslHandler handler) {
     attemptTimer.onHandshakeStart();
-    channel.pipeline().addFirst(handler);
+    channel.pipeline().addFirst(new TlsOverheadLimit(), handler);
   }
 
   /** Closes the connection with QUIT. For the engine the connection is over at once. */
@@ -358,6 +360,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
+    replies++;
     phase.onReply((SmtpReply) message);
   }
 
@@ -415,6 +418,38 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
                   "4.4.2",
                   "Connection to " + host + " lost (awaiting " + phase.awaits() + ")"),
               false);
+    }
+  }
+
+  /**
+   * Limit of what a host sends besides replies: handshake, session tickets, key updates and
+   * padding. TLS has no limit for them, and they keep the event loop busy.
+   */
+  private final class TlsOverheadLimit extends ChannelInboundHandlerAdapter {
+    private static final int BYTES_MAX = 64 << 10;
+    private static final int BYTES_PER_REPLY = 4 << 10;
+
+    private long left = BYTES_MAX;
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      ByteBuf bytes = (ByteBuf) message;
+      if (left < 0) {
+        bytes.release();
+        return;
+      }
+      long cost = bytes.readableBytes() + earned();
+      context.fireChannelRead(bytes);
+      left = Math.min(BYTES_MAX, left - cost + earned());
+      if (left < 0) {
+        context.channel().config().setAutoRead(false);
+        protocolError("sent too much TLS data without a reply");
+        close();
+      }
+    }
+
+    private long earned() {
+      return decoder.decodedBytes() + replies * BYTES_PER_REPLY;
     }
   }
 

@@ -20,8 +20,13 @@ import javax.security.auth.x500.X500Principal;
  * a path and the tree of policies (RFC 5280 6.1) grow exponentially with a chain. Nothing can
  * interrupt the check, and for SMTP it runs on an event loop.
  */
-final class ChainLimits extends X509ExtendedTrustManager {
-  private static final int CERTIFICATES_MAX = 10;
+public final class ChainLimits extends X509ExtendedTrustManager {
+  /**
+   * BoringSSL shows a trust manager only the first 10 certificates. There can be thousands more,
+   * and the session keeps objects for each of them.
+   */
+  private static final int CERTIFICATES_MAX = 9;
+
   private static final int SAME_SUBJECT_MAX = 2;
   private static final int EXPONENT_BITS_MAX = 33;
   private static final int POLICIES_MAX = 100;
@@ -37,7 +42,8 @@ final class ChainLimits extends X509ExtendedTrustManager {
 
   private final X509ExtendedTrustManager manager;
 
-  ChainLimits(TrustManagerFactory authorities) {
+  /** Creates a trust manager for the hosts that these authorities sign. */
+  public ChainLimits(TrustManagerFactory authorities) {
     this.manager = manager(authorities);
   }
 
@@ -51,14 +57,22 @@ final class ChainLimits extends X509ExtendedTrustManager {
     throw new IllegalStateException("the JDK has no trust manager for certificate chains");
   }
 
+  /** Checks the limit that applies even if nobody checks the certificates. */
+  static void checkLength(X509Certificate[] sent) throws CertificateException {
+    if (sent.length > CERTIFICATES_MAX) {
+      throw new CertificateException(
+          "the host sent more than " + CERTIFICATES_MAX + " certificates");
+    }
+  }
+
   /**
-   * Returns the first different certificates of a chain.
+   * Returns the different certificates of a chain.
    *
    * @throws CertificateException if they exceed a limit
    */
   static X509Certificate[] limited(X509Certificate[] sent) throws CertificateException {
-    X509Certificate[] chain =
-        Arrays.stream(sent).distinct().limit(CERTIFICATES_MAX).toArray(X509Certificate[]::new);
+    checkLength(sent);
+    X509Certificate[] chain = Arrays.stream(sent).distinct().toArray(X509Certificate[]::new);
     Map<X500Principal, Integer> subjects = new HashMap<>();
     long policyTree = 1;
     long bytes = 0;

@@ -4,7 +4,10 @@ import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -55,6 +58,12 @@ final class StsPolicyFetcher implements AutoCloseable {
   /** Time for a connection to an address that is not the last one. */
   private static final int CONNECT_MILLIS = 3_000;
 
+  /** Limit of all that a host sends, including the messages of TLS. */
+  private static final int RECEIVED_BYTES_MAX = 256 << 10;
+
+  /** A session keeps the certificates of its host, and requests to one host are rare. */
+  private static final int SESSIONS_MAX = 1;
+
   private final DnsResolver dns;
   private final AddressCheck check;
   private final SSLSocketFactory sockets;
@@ -76,6 +85,7 @@ final class StsPolicyFetcher implements AutoCloseable {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {new ChainLimits(authorities)}, null);
+      context.getClientSessionContext().setSessionCacheSize(SESSIONS_MAX);
       this.sockets = context.getSocketFactory();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("no TLS", e);
@@ -162,7 +172,7 @@ final class StsPolicyFetcher implements AutoCloseable {
   private Socket connect(List<InetAddress> addresses) throws IOException {
     for (int i = 0; ; i++) {
       boolean last = i + 1 == addresses.size();
-      Socket socket = new Socket(Proxy.NO_PROXY);
+      Socket socket = new LimitedSocket();
       try {
         socket.connect(new InetSocketAddress(addresses.get(i), port), last ? 0 : CONNECT_MILLIS);
         return socket;
@@ -188,5 +198,48 @@ final class StsPolicyFetcher implements AutoCloseable {
   @Override
   public void close() {
     running.forEach(request -> request.response().cancel(true));
+  }
+
+  /**
+   * Socket that limits its input. The JDK processes any number of TLS messages within one read. If
+   * they arrive without a pause, the virtual thread keeps its carrier and ignores interrupts.
+   */
+  private static final class LimitedSocket extends Socket {
+    private long received;
+
+    LimitedSocket() {
+      super(Proxy.NO_PROXY);
+    }
+
+    @SuppressWarnings(
+        "ThreadPriorityCheck") // A virtual thread does not lose its carrier otherwise.
+    private void count(int bytes) throws IOException {
+      received += bytes;
+      if (received > RECEIVED_BYTES_MAX) {
+        throw new IOException("the host sent more than " + RECEIVED_BYTES_MAX + " bytes");
+      }
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException("the request was cancelled");
+      }
+      Thread.yield();
+    }
+
+    @Override
+    public InputStream getInputStream() throws IOException {
+      return new FilterInputStream(super.getInputStream()) {
+        @Override
+        public int read() throws IOException {
+          count(1);
+          return in.read();
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+          int bytes = in.read(buffer, offset, length);
+          count(Math.max(0, bytes));
+          return bytes;
+        }
+      };
+    }
   }
 }

@@ -6,10 +6,14 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.net.Socket;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * SSL contexts of the client: one for each way to check certificates.
@@ -56,7 +60,7 @@ public final class TlsContexts {
     this.domainCertificates = domainCertificates;
     this.unchecked =
         build(
-            SslContextBuilder.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE),
+            SslContextBuilder.forClient().trustManager(new AnyCertificate()),
             WITHOUT_NAMES,
             SESSIONS_MAX);
     this.byAuthority =
@@ -100,5 +104,49 @@ public final class TlsContexts {
       case CertificateCheck.ByTlsa tlsa ->
           byTlsa.get(tlsa).newHandler(allocator, tlsa.name(), port);
     };
+  }
+
+  /** Trust manager of opportunistic TLS, which does not authenticate the host (RFC 7435). */
+  private static final class AnyCertificate extends X509ExtendedTrustManager {
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+        throws CertificateException {
+      ChainLimits.checkLength(chain);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+        throws CertificateException {
+      ChainLimits.checkLength(chain);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType)
+        throws CertificateException {
+      ChainLimits.checkLength(chain);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+        throws CertificateException {
+      throw new CertificateException("no server");
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+        throws CertificateException {
+      throw new CertificateException("no server");
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType)
+        throws CertificateException {
+      throw new CertificateException("no server");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
   }
 }

@@ -39,6 +39,7 @@ final class TlsaTrustManager extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] sent, String authType, SSLEngine engine)
       throws CertificateException {
+    ChainLimits.checkLength(sent);
     if (matches(TlsaData.HOST_CERTIFICATE, sent[0])) {
       return;
     }

@@ -26,6 +26,7 @@ import io.mailraft.config.TextForm;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
+import io.mailraft.delivery.tls.ChainLimits;
 import io.mailraft.node.secrets.StoredSecrets;
 import java.io.IOException;
 import java.io.InputStream;
@@ -96,7 +97,7 @@ public final class WebhookClient implements AutoCloseable {
               .connectTimeout(CONNECT_TIMEOUT)
               .idleTimeout(IDLE_TIMEOUT)
               .proxyConfig(ProxyConfig.direct())
-              .tlsCustomizer(tls -> tls.trustManager(authorities))
+              .tlsCustomizer(tls -> tls.trustManager(new ChainLimits(authorities)))
               .build();
       factory = existing;
     }

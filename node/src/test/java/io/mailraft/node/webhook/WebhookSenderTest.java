@@ -506,4 +506,16 @@ class WebhookSenderTest {
       assertThat(wrong.requests()).isEmpty();
     }
   }
+
+  @Test
+  void i13_certificates_with_very_many_paths_are_refused() throws Exception {
+    TestAuthority.Server server =
+        TestAuthority.create("unknown").issueThrough(2, 3, 0, "inside.example");
+    try (WebhookReceiver hostile = new WebhookReceiver(server.context())) {
+      URI url = URI.create("https://inside.example:" + hostile.url("/").getPort() + "/");
+      WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());
+      assertThat(client.send(endpoint(url), sample).failure())
+          .contains("more than 2 certificates for one subject");
+    }
+  }
 }
