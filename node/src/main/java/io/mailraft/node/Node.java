@@ -44,6 +44,7 @@ import io.mailraft.node.admin.RewritingRpc;
 import io.mailraft.node.admin.SuppressionService;
 import io.mailraft.node.admin.WebhookService;
 import io.mailraft.node.auth.AccessControl;
+import io.mailraft.node.auth.ClientConnection;
 import io.mailraft.node.auth.FileWatcher;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.mailraft.node.check.DeliveryProbes;
@@ -70,6 +71,7 @@ import io.mailraft.node.http.SessionCalls;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.metrics.MeteredUploads;
 import io.mailraft.node.notification.NotificationSender;
+import io.mailraft.node.progress.ConnectionShedder;
 import io.mailraft.node.progress.DeliveryWork;
 import io.mailraft.node.progress.ProgressWatchdog;
 import io.mailraft.node.quota.QuotaMonitor;
@@ -169,7 +171,7 @@ final class Node implements AutoCloseable {
   private final AdminToken token;
   private final AccessControl access;
   private final ClusterLog clusterLog;
-  private Optional<HttpServers> http = Optional.empty();
+  private volatile Optional<HttpServers> http = Optional.empty();
   private final CompletableFuture<Void> firstAssignment = new CompletableFuture<>();
   private final DomainCheck domainCheck;
   private final DomainMonitor domainMonitor;
@@ -197,6 +199,7 @@ final class Node implements AutoCloseable {
   private final DeliveryHooks deliveryHooks;
   private final DeliveryWork work;
   private final ProgressWatchdog watchdog;
+  private final ConnectionShedder shedder = new ConnectionShedder(this::clientConnections, metrics);
   private volatile long documentVersion;
   private volatile Router router;
 
@@ -462,6 +465,13 @@ final class Node implements AutoCloseable {
     }
   }
 
+  private List<ClientConnection> clientConnections() {
+    return Stream.concat(
+            smtp.stream().flatMap(SmtpListener::connections),
+            http.stream().flatMap(HttpServers::clients))
+        .toList();
+  }
+
   private DeliveryHooks deliveryHooks() {
     return deliveryHooks;
   }
@@ -610,6 +620,7 @@ final class Node implements AutoCloseable {
     certificateNotice().ifPresent(LOG::warn);
     queue.start(work::reportCrash);
     watchdog.start();
+    shedder.start();
     joins.renewCertificate();
     access.start();
     clusterLog.start();
@@ -908,6 +919,7 @@ final class Node implements AutoCloseable {
   @Override
   public void close() {
     watchdog.close();
+    shedder.close();
     work.close();
     settingsWatcher.close();
     clusterLog.close();

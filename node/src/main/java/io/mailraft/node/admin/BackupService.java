@@ -257,7 +257,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         && !request.getOldKey()) {
       throw error(
           Status.FAILED_PRECONDITION,
-          ("the backup is authenticated with the key %s, which was replaced since, and whoever has"
+          ("the backup is authenticated with the key %s, which was replaced since, and anyone with"
                   + " this key can forge such a file. If the file is from before the rotation and was kept safe,"
                   + " restore with --old-key")
               .formatted(header.getSecretsKey()));

@@ -123,8 +123,8 @@ final class HttpListener {
         .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS));
     if (!metricsOnly) {
       new ConsoleFiles().register(server);
-      routes.accept(server);
     }
+    routes.accept(server);
     return server.build();
   }
 

@@ -12,19 +12,27 @@ import io.mailraft.config.BindErrors;
 import io.mailraft.config.HostPort;
 import io.mailraft.config.HttpConfig;
 import io.mailraft.config.MetricsConfig;
+import io.mailraft.node.auth.ClientConnection;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The HTTP listener, the admin listener and the listener for metrics of a node. */
 public final class HttpServers implements AutoCloseable {
@@ -37,6 +45,7 @@ public final class HttpServers implements AutoCloseable {
   /** Threads for blocking responses of one listener. */
   private static final int BLOCKING_THREADS_MAX = 64;
 
+  private final Map<Channel, ClientConnection> clients = new ConcurrentHashMap<>();
   private final Server http;
   private final Server admin;
   private final Function<MetricsConfig, Server> metricsServers;
@@ -66,8 +75,9 @@ public final class HttpServers implements AutoCloseable {
     HttpListener listener = new HttpListener(httpConfig, security);
     requireRestricted("HTTP", httpConfig.listen(), listener.isRestricted());
     requireRestricted("admin", adminConfig.listen(), false);
-    this.http = listener.server(metrics, health, routes);
-    this.metricsServers = config -> new HttpListener(config).server(metrics, health, _ -> {});
+    this.http = listener.server(metrics, health, routes.andThen(this::trackClients));
+    this.metricsServers =
+        config -> new HttpListener(config).server(metrics, health, this::trackClients);
     this.admin = AdminListener.server(adminConfig, adminServices, token, health::unready);
     try {
       start(http, httpConfig.listen(), "http.listen");
@@ -87,6 +97,30 @@ public final class HttpServers implements AutoCloseable {
     Server server = metricsServers.apply(config);
     metricsOnly = Optional.of(server);
     start(server, config.listen(), "metrics.listen");
+  }
+
+  private void trackClients(ServerBuilder server) {
+    server.childChannelPipelineCustomizer(
+        pipeline -> {
+          Channel channel = pipeline.channel();
+          if (channel.remoteAddress() instanceof InetSocketAddress remote) {
+            clients.put(channel, new ClientConnection(remote.getAddress(), () -> abort(pipeline)));
+            channel.closeFuture().addListener(_ -> clients.remove(channel));
+          }
+        });
+  }
+
+  /** Skips the handlers of HTTP/2 and TLS, which would wait until the client reads. */
+  private static void abort(ChannelPipeline pipeline) {
+    ChannelHandlerContext first = pipeline.firstContext();
+    if (first != null) {
+      var _ = first.close();
+    }
+  }
+
+  /** Returns the open connections, except those of the admin listener. */
+  public Stream<ClientConnection> clients() {
+    return clients.values().stream();
   }
 
   private static void requireRestricted(String name, HostPort listen, boolean restricted) {

@@ -6,7 +6,8 @@
  * <p>{@link io.mailraft.node.progress.ProgressWatchdog} finds out whether the threads of this
  * process still run. {@link io.mailraft.node.progress.DeliveryWork} knows the deliveries that are
  * being worked on, and reports an <em>incident</em> for each of them after a stall or crash. The
- * shard counts the incidents of a message, and holds the message after the fourth.
+ * shard counts the incidents of a message, and holds the message after the fourth. {@link
+ * io.mailraft.node.progress.ConnectionShedder} closes connections before the heap is full.
  *
  * <h2>Invariants</h2>
  *

@@ -2,6 +2,7 @@ package io.mailraft.node.smtp;
 
 import io.mailraft.config.BindErrors;
 import io.mailraft.config.SmtpConfig;
+import io.mailraft.node.auth.ClientConnection;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.mailraft.node.hook.HookChain;
 import io.mailraft.node.submission.HeapBudget;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.subethamail.smtp.internal.server.CommandHandler;
@@ -174,6 +176,13 @@ public final class SmtpListener implements AutoCloseable {
         listening
             .orElseThrow(() -> new IllegalStateException("listener not started"))
             .getLocalSocketAddress();
+  }
+
+  /** Returns the open connections. */
+  public Stream<ClientConnection> connections() {
+    return sockets.stream()
+        .map(ClientSocket::smtpSession)
+        .map(session -> new ClientConnection(session.client(), session.channel()::closeNow));
   }
 
   /**
