@@ -310,9 +310,8 @@ public final class QueueBrowser {
   public record LargestDomains(Map<String, DeliveryCounts> domains, int count) {}
 
   /**
-   * Returns the recipient domains with the most deliveries. Reads only memory, except for shards
-   * without a replica on this node. The cost grows with the number of domains, but memory use does
-   * not.
+   * Returns the recipient domains with the most deliveries. Reads the counters of all lanes from
+   * the databases. The cost grows with the number of domains, but memory use does not.
    *
    * @param zone only deliveries of this zone; empty: all
    * @param size value by which domains are compared; those with 0 are left out

@@ -121,7 +121,13 @@ final class Counters {
   /** Returns the numbers of a lane. Reads its row unless the lane is active. */
   DeliveryCounts lane(Lane lane, ReadView view) {
     DeliveryCounts active = lanes.get(lane);
-    return active != null ? active : new ShardReader(view).lane(lane);
+    if (active != null) {
+      return active;
+    }
+    // Most new mail has a lane without a row, for which a read is slow.
+    return view.contains(ShardKeys.COUNTER, ShardKeys.lane(lane))
+        ? new ShardReader(view).lane(lane)
+        : DeliveryCounts.ZERO;
   }
 
   /** Returns the estimated heap that the active lanes use. */

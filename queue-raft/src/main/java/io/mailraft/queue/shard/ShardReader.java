@@ -36,6 +36,9 @@ public final class ShardReader {
    */
   private static final int SCAN_MAX = 2_000;
 
+  /** The same for the small rows of lanes. */
+  static final int LANES_PER_SCAN = 8_000;
+
   private final ReadView view;
 
   /** Creates a reader of the state that a group has applied. */
@@ -249,14 +252,20 @@ public final class ShardReader {
 
   /** Visits all lanes with open deliveries. */
   void forEachLane(BiConsumer<Lane, DeliveryCounts> visitor) {
-    view.scan(
-        ShardKeys.COUNTER,
-        ShardKeys.FIRST,
-        END,
-        (key, value) -> {
-          visitor.accept(ShardKeys.lane(key), countsOf(value));
-          return true;
-        });
+    byte[][] next = {ShardKeys.FIRST};
+    int[] scanned = {0};
+    do {
+      scanned[0] = 0;
+      view.scan(
+          ShardKeys.COUNTER,
+          next[0],
+          END,
+          (key, value) -> {
+            visitor.accept(ShardKeys.lane(key), countsOf(value));
+            next[0] = ShardKeys.after(key);
+            return ++scanned[0] < LANES_PER_SCAN;
+          });
+    } while (scanned[0] == LANES_PER_SCAN);
   }
 
   /** Returns whether a delivery is open. */

@@ -16,6 +16,9 @@ import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.raft.BusyException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -79,6 +82,16 @@ class LaneMemoryTest {
     assertThat(counters.lanes()).isEmpty();
     assertThat(counters.lane(new Lane("default", "d7.example"), group.view()))
         .isEqualTo(new DeliveryCounts(0, 0, 2, 0));
+  }
+
+  @Test
+  void lanes_of_several_scans_are_visited_once() {
+    int domains = ShardReader.LANES_PER_SCAN + 1;
+    store(1, 0, domains, LATER);
+    List<Lane> visited = new ArrayList<>();
+    new ShardReader(group.view()).forEachLane((lane, _) -> visited.add(lane));
+    assertThat(visited).hasSize(domains);
+    assertThat(new HashSet<>(visited)).hasSize(domains);
   }
 
   @Test
