@@ -263,8 +263,13 @@ class HttpServersTest {
           com.linecorp.armeria.common.HttpRequest.streaming(
               HttpMethod.POST, "/mailraft.admin.v1.Admin/Status");
       WebClient client = WebClient.of("h2c://" + LOOPBACK + ":" + servers.adminPort());
-      var answer = client.execute(endless).aggregate().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      assertThat(answer.status().code()).isEqualTo(401);
+      var answer = client.execute(endless).aggregate();
+      // The timeout of the request also leads to 401, so compare with later requests.
+      for (int i = 0; i < 3; i++) {
+        assertThat(client.blocking().get("/").status().code()).isEqualTo(401);
+      }
+      assertThat(answer).isDone();
+      assertThat(answer.join().status().code()).isEqualTo(401);
     }
   }
 
