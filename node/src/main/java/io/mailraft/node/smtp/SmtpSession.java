@@ -225,7 +225,8 @@ final class SmtpSession {
     helo = Optional.empty();
     extended = false;
     account = Optional.empty();
-    HeapReservation heap = heap();
+    HeapReservation heap =
+        listenerContext.context().heap().spareShare(ClientNetwork.name(account, client()));
     tlsHeap = Optional.of(heap);
     if (!channel.startTls(
         identity.context(), listenerContext.config().commandTimeout().toNanos(), heap)) {

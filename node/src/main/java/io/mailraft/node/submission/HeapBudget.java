@@ -39,7 +39,15 @@ public final class HeapBudget {
    * @param client account or network that the reservation counts for
    */
   public HeapReservation share(String client) {
-    return new HeapReservation(this, client);
+    return new HeapReservation(this, client, false);
+  }
+
+  /**
+   * Returns a new, empty reservation for a client that may be a stranger. It leaves half of the
+   * budget free, and the client can use half of the rest.
+   */
+  public HeapReservation spareShare(String client) {
+    return new HeapReservation(this, client, true);
   }
 
   /** Returns whether a client can ever reserve this number of pieces. */
@@ -47,9 +55,11 @@ public final class HeapBudget {
     return pieces <= piecesPerClientMax;
   }
 
-  synchronized boolean take(String client, int count) {
+  synchronized boolean take(String client, int count, boolean spare) {
     int before = piecesByClient.getOrDefault(client, 0);
-    if (count > freePieces || before + count > piecesPerClientMax) {
+    int keptFree = spare ? piecesPerClientMax : 0;
+    int clientMax = spare ? piecesPerClientMax / 2 : piecesPerClientMax;
+    if (count > freePieces - keptFree || before + count > clientMax) {
       return false;
     }
     freePieces -= count;

@@ -4,6 +4,7 @@ package io.mailraft.node.submission;
 public final class HeapReservation implements AutoCloseable {
   private final HeapBudget budget;
   private final String client;
+  private final boolean spare;
   private long held;
   private int pieces;
 
@@ -17,7 +18,8 @@ public final class HeapReservation implements AutoCloseable {
     NEVER
   }
 
-  HeapReservation(HeapBudget budget, String client) {
+  HeapReservation(HeapBudget budget, String client, boolean spare) {
+    this.spare = spare;
     this.budget = budget;
     this.client = client;
   }
@@ -31,7 +33,7 @@ public final class HeapReservation implements AutoCloseable {
       if (!budget.mayHold(piecesNeeded)) {
         return Result.NEVER;
       }
-      if (!budget.take(client, piecesNeeded - pieces)) {
+      if (!budget.take(client, piecesNeeded - pieces, spare)) {
         return Result.NOT_NOW;
       }
       pieces = piecesNeeded;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.mailraft.config.ListenerAuth;
 import io.mailraft.node.auth.AccessFixtures;
 import io.mailraft.node.submission.HeapBudget;
+import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -161,7 +162,7 @@ class StartTlsTest {
   @Test
   void i13_large_handshakes_share_the_heap_budget_and_ordinary_ones_do_not_need_it()
       throws Exception {
-    int bytes = 1 << 20;
+    int bytes = 2 << 20;
     HeapBudget heap = new HeapBudget(bytes);
     Listener listener =
         run.withTls().listen(ListenerAuth.OPTIONAL, settings -> settings.heap = heap);
@@ -174,6 +175,19 @@ class StartTlsTest {
     large.ask("QUIT", "221 ");
     ordinary.ask("QUIT", "221 ");
     Listener.await(() -> heap.freeBytes() == bytes);
+  }
+
+  @Test
+  void i13_handshakes_leave_half_of_the_heap_budget_to_messages() throws Exception {
+    HeapBudget heap = new HeapBudget(4 << 20);
+    Listener listener =
+        run.withTls().listen(ListenerAuth.OPTIONAL, settings -> settings.heap = heap);
+    try (HeapReservation other = heap.share("other")) {
+      assertThat(other.take(2 << 20)).isEqualTo(HeapReservation.Result.TAKEN);
+      assertThatIOException().isThrownBy(() -> handshake(listener, 12));
+      handshake(listener, 1).ask("QUIT", "221 ");
+    }
+    handshake(listener, 12).ask("QUIT", "221 ");
   }
 
   private static RawClient handshake(Listener listener, int additionalKib) throws IOException {
