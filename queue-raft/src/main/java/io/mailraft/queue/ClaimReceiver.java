@@ -76,7 +76,14 @@ final class ClaimReceiver implements RaftGroupHandle.Listener, AutoCloseable {
   private long generation;
   private boolean closed;
 
-  private record Domain(String zone, String domain) {}
+  private record Domain(String zone, String domain) implements Comparable<Domain> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Domain other) {
+      int order = domain.compareTo(other.domain);
+      return order != 0 ? order : zone.compareTo(other.zone);
+    }
+  }
 
   private record ClaimKey(ByteString message, int seq, long epoch) {
     static ClaimKey of(DeliveryRef ref, long epoch) {

@@ -18,7 +18,14 @@ final class ClaimReceivers implements AutoCloseable {
   private final Map<Domain, Integer> limits = new HashMap<>();
   private volatile Optional<NodeLease.Lease> lease = Optional.empty();
 
-  private record Domain(String zone, String name) {
+  private record Domain(String zone, String name) implements Comparable<Domain> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Domain other) {
+      int order = name.compareTo(other.name);
+      return order != 0 ? order : zone.compareTo(other.zone);
+    }
+
     DomainLimit.Builder limit() {
       return DomainLimit.newBuilder().setZone(zone).setDomain(name);
     }

@@ -132,7 +132,7 @@ public final class SuppressionFilter implements KeyValueTable.Listener, AutoClos
   private void check() {
     Predicate<Claim> concerned;
     synchronized (changed) {
-      Set<String> keys = Set.copyOf(changed);
+      Set<String> keys = new HashSet<>(changed);
       concerned = all ? _ -> true : claim -> SuppressionList.concerns(keys, claim);
       changed.clear();
       all = false;

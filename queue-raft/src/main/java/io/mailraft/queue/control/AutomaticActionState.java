@@ -11,6 +11,8 @@ import io.mailraft.config.ReplyCategory;
 import io.mailraft.queue.raft.ApplyException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -30,7 +32,8 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
 
   static AutomaticActionState of(Map<String, StoredAction> all) {
     return new AutomaticActionState(
-        Map.copyOf(all),
+        // Map.copyOf needs quadratic time for sites with the same hash.
+        Collections.unmodifiableMap(new HashMap<>(all)),
         new ReceiverActions(
             new TreeMap<>(all)
                 .entrySet().stream()

@@ -62,7 +62,7 @@ public final class SuspendedTargets {
     return all.entrySet().stream()
         .filter(entry -> entry.getKey().kind() == kind && entry.getValue().isActive())
         .map(entry -> entry.getKey().name())
-        .collect(Collectors.toUnmodifiableSet());
+        .collect(Collectors.toSet());
   }
 
   /** Returns the suspended site that has one of these MX hosts. */

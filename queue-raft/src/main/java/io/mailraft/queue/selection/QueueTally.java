@@ -42,7 +42,14 @@ public final class QueueTally {
     ACCOUNT
   }
 
-  private record Key(String zone, State state, String name) {}
+  private record Key(String zone, State state, String name) implements Comparable<Key> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Key other) {
+      int order = name.compareTo(other.name);
+      return order != 0 ? order : zone.compareTo(other.zone);
+    }
+  }
 
   /**
    * @param nowMillis time to which ages refer, Unix milliseconds

@@ -19,6 +19,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -85,8 +86,21 @@ final class ClaimScheduler implements ShardEvents {
       Function<String, OptionalInt> owners,
       Supplier<SuspendedTargets> suspended,
       Runnable wake) {
+    this(view, self, owners, suspended, () -> LaneCursors.BYTES_MAX, wake);
+  }
+
+  /**
+   * @param cursorBytesMax returns the memory for the cursors of lanes
+   */
+  ClaimScheduler(
+      ReadView view,
+      int self,
+      Function<String, OptionalInt> owners,
+      Supplier<SuspendedTargets> suspended,
+      LongSupplier cursorBytesMax,
+      Runnable wake) {
     this.suspensions = new SuspensionFilter(view, suspended);
-    this.cursors = new LaneCursors(view);
+    this.cursors = new LaneCursors(view, LaneCursors.REQUEUED_MAX, cursorBytesMax);
     this.owners = owners;
     this.nodes = new NodeClaimsTable(self);
     this.rotation = new LaneRotation(nodes::isLimited);

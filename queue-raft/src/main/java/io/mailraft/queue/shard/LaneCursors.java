@@ -6,8 +6,11 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Cursor of each lane. All queued deliveries before the cursor are already picked, except a few
@@ -18,8 +21,14 @@ import java.util.function.Predicate;
  * next scan would read the tombstones of all rows that were claimed since.
  */
 final class LaneCursors {
-  /** Maximum number of lanes with a cursor. A lane without a cursor needs a longer seek. */
-  static final int LANES_MAX = 65_536;
+  /** Maximum memory of the cursors on any heap. A lane without a cursor needs a longer seek. */
+  static final long BYTES_MAX = 24L << 20;
+
+  /** Estimate for a cursor, without the two copies of its domain. */
+  private static final int CURSOR_BYTES = 350;
+
+  /** Estimate for a requeued delivery of the longest domain. */
+  private static final int REQUEUED_BYTES = 400;
 
   /** Maximum number of deliveries before the cursors of all lanes. */
   static final int REQUEUED_MAX = 65_536;
@@ -27,19 +36,9 @@ final class LaneCursors {
   private final ReadView view;
   private final int requeuedMax;
   private int requeuedCount;
-  private final Map<Lane, Cursor> cursors =
-      new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Lane, Cursor> eldest) {
-          boolean full = size() > LANES_MAX;
-          if (full) {
-            requeuedCount -= eldest.getValue().requeued.size();
-          }
-          return full;
-        }
-      };
+  private final LongSupplier bytesMax;
+  private long bytes;
+  private final SequencedMap<Lane, Cursor> cursors = new LinkedHashMap<>(16, 0.75f, true);
 
   /** Position from which the next scan of a lane starts. */
   private static final class Cursor {
@@ -62,6 +61,14 @@ final class LaneCursors {
   }
 
   LaneCursors(ReadView view, int requeuedMax) {
+    this(view, requeuedMax, () -> BYTES_MAX);
+  }
+
+  /**
+   * @param bytesMax returns the memory for the cursors; requeued deliveries can need as much again
+   */
+  LaneCursors(ReadView view, int requeuedMax, LongSupplier bytesMax) {
+    this.bytesMax = () -> Math.min(BYTES_MAX, bytesMax.getAsLong());
     this.view = view;
     this.requeuedMax = requeuedMax;
   }
@@ -128,12 +135,35 @@ final class LaneCursors {
   /** Forgets all positions, so that every lane is read from its start again. */
   void clear() {
     cursors.clear();
+    bytes = 0;
     requeuedCount = 0;
+  }
+
+  /**
+   * Returns the cursor of a lane. A new one replaces those that were not used for the longest time.
+   */
+  private Cursor cursor(Lane lane, Supplier<byte[]> from) {
+    Cursor cursor = cursors.get(lane);
+    if (cursor == null) {
+      bytes += bytes(lane);
+      while (bytes > bytesMax.getAsLong() && !cursors.isEmpty()) {
+        Map.Entry<Lane, Cursor> eldest = cursors.pollFirstEntry();
+        bytes -= bytes(eldest.getKey());
+        requeuedCount -= eldest.getValue().requeued.size();
+      }
+      cursor = new Cursor(from.get());
+      cursors.put(lane, cursor);
+    }
+    return cursor;
+  }
+
+  private static long bytes(Lane lane) {
+    return CURSOR_BYTES + 2L * lane.domain().length();
   }
 
   /** Starts a reading of a lane. {@link #end} or {@link #cancel} must follow. */
   Reading begin(Lane lane, int limit) {
-    Cursor cursor = cursors.computeIfAbsent(lane, of -> new Cursor(ShardKeys.readyFirst(of)));
+    Cursor cursor = cursor(lane, () -> ShardKeys.readyFirst(lane));
     cursor.reading = true;
     return new Reading(lane, limit, cursor);
   }
@@ -177,7 +207,7 @@ final class LaneCursors {
    */
   void advance(Lane lane, DeliveryId delivery) {
     byte[] after = ShardKeys.after(ShardKeys.ready(lane, delivery));
-    Cursor cursor = cursors.computeIfAbsent(lane, _ -> new Cursor(after));
+    Cursor cursor = cursor(lane, () -> after);
     if (Arrays.compareUnsigned(cursor.from, after) < 0) {
       cursor.from = after;
     }
@@ -202,7 +232,7 @@ final class LaneCursors {
     if (Arrays.compareUnsigned(key, cursor.from) >= 0 || !cursor.requeued.add(key)) {
       return;
     }
-    if (++requeuedCount > requeuedMax) {
+    if (++requeuedCount > Math.min(requeuedMax, bytesMax.getAsLong() / REQUEUED_BYTES)) {
       cursor.from = cursor.requeued.first();
       requeuedCount -= cursor.requeued.size();
       cursor.requeued.clear();

@@ -52,6 +52,9 @@ final class ShardLeader implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofMillis(50);
   private static final int REFS_MAX = 1000;
 
+  /** The cursors of lanes get this part of the memory for lanes, in addition. */
+  private static final int CURSOR_MEMORY_DIVISOR = 8;
+
   private final RaftGroupHandle group;
   private final ShardStateMachine stateMachine;
   private final ShardSettings settings;
@@ -89,6 +92,7 @@ final class ShardLeader implements AutoCloseable {
             self,
             this::ownerOf,
             () -> control.get().targets(),
+            () -> settings.laneBytesMax().getAsLong() / CURSOR_MEMORY_DIVISOR,
             planRequests::release);
     this.retention = new HistoryRetention(group.view(), stateMachine::historyBytes, settings);
     this.expiry =

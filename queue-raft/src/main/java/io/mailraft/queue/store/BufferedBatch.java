@@ -121,7 +121,7 @@ final class BufferedBatch implements Batch {
   }
 
   /** Key of a table, for use in a map. */
-  private static final class Key {
+  private static final class Key implements Comparable<Key> {
     private final Table table;
     private final byte[] bytes;
     private final int hash;
@@ -143,6 +143,13 @@ final class BufferedBatch implements Batch {
     @Override
     public int hashCode() {
       return hash;
+    }
+
+    /** Keeps the map fast if a sender chooses domains with the same hash. */
+    @Override
+    public int compareTo(Key other) {
+      int order = Arrays.compareUnsigned(bytes, other.bytes);
+      return order != 0 ? order : table.name().compareTo(other.table.name());
     }
   }
 }

@@ -19,23 +19,39 @@ import java.util.concurrent.TimeUnit;
  * <p>Nothing is recorded until such a node asks.
  */
 final class RecentLog {
-  /** Maximum number of results. At 5,000 per second, they are kept for ten seconds. */
-  private static final int RESULTS_MAX = 50_000;
+  /** Memory for the results. At 5,000 messages per second, they are kept for some seconds. */
+  private static final int BYTES_MAX = 4 << 20;
+
+  /** Estimate for a result without its texts. */
+  private static final int RESULT_BYTES = 100;
 
   /** Maximum number of different results in one answer. The next answer has the others. */
   private static final int COUNTS_MAX = 1_000;
 
   /** Kind of a result. The reply is not a part of it. */
-  private record Kind(String zone, Result result, String host, String source, int category) {}
+  private record Kind(String zone, Result result, String host, String source, int category)
+      implements Comparable<Kind> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Kind other) {
+      return host.compareTo(other.host);
+    }
+  }
 
   private record Counted(Kind kind, String reply) {}
 
-  private record LoggedResults(AppliedPosition at, List<Counted> results) {}
+  private record LoggedResults(AppliedPosition at, List<Counted> results) {
+    int bytes() {
+      return results.stream()
+          .mapToInt(one -> RESULT_BYTES + 2 * (one.kind().host().length() + one.reply().length()))
+          .sum();
+    }
+  }
 
   private final Deque<LoggedResults> entries = new ArrayDeque<>();
   private List<Counted> current = new ArrayList<>();
   private AppliedPosition applied = AppliedPosition.START;
-  private int size;
+  private int bytes;
   private boolean isApplying;
 
   /** Log index after which all results are in {@code entries}. */
@@ -46,8 +62,12 @@ final class RecentLog {
   /** Adds a result of the present log entry. */
   void add(String zone, Result result, String host, String source, int category, String reply) {
     if (isWanted) {
+      String shown =
+          category > 0
+              ? reply.substring(0, Math.min(reply.length(), TrafficHistory.REPLY_CHARS_MAX))
+              : "";
       synchronized (this) {
-        current.add(new Counted(new Kind(zone, result, host, source, category), reply));
+        current.add(new Counted(new Kind(zone, result, host, source, category), shown));
       }
     }
   }
@@ -57,7 +77,7 @@ final class RecentLog {
     applied = at;
     entries.clear();
     current.clear();
-    size = 0;
+    bytes = 0;
     after = at.index();
   }
 
@@ -74,11 +94,11 @@ final class RecentLog {
       return;
     }
     entries.add(new LoggedResults(at, current));
-    size += current.size();
+    bytes += entries.getLast().bytes();
     current = new ArrayList<>();
-    while (size > RESULTS_MAX) {
+    while (bytes > BYTES_MAX) {
       LoggedResults oldest = entries.remove();
-      size -= oldest.results().size();
+      bytes -= oldest.bytes();
       after = oldest.at().index();
     }
   }

@@ -45,7 +45,7 @@ public final class TrafficHistory {
 
   private static final int MISSED_MAX = 50;
   private static final int SOURCES_MAX = 8;
-  private static final int REPLY_CHARS_MAX = 300;
+  static final int REPLY_CHARS_MAX = 300;
 
   /** Refusals that concern single recipients or messages, and not the mail of this cluster. */
   private static final Set<ReplyCategory> INDIVIDUAL =

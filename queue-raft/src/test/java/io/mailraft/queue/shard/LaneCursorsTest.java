@@ -65,6 +65,20 @@ class LaneCursorsTest {
   }
 
   @Test
+  void i13_cursors_of_many_long_domains_replace_the_oldest() {
+    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX, () -> 1 << 20);
+    queue(1);
+    assertThat(numbers(scan(cursors, 1, _ -> true))).containsExactly(1);
+    assertThat(scan(cursors, 1, _ -> true)).isEmpty();
+
+    for (int i = 0; i < 2_000; i++) {
+      cursors.advance(new Lane("default", i + "a".repeat(240)), delivery(2));
+    }
+
+    assertThat(numbers(scan(cursors, 1, _ -> true))).containsExactly(1);
+  }
+
+  @Test
   void a_delivery_that_is_requeued_during_a_reading_is_picked_next() {
     LaneCursors cursors = new LaneCursors(store);
     IntStream.range(1, 4).forEach(this::queue);
