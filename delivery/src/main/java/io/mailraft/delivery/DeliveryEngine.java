@@ -15,6 +15,7 @@ import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.schedule.ConnectionLimits;
 import io.mailraft.delivery.schedule.DeliveryMetrics;
 import io.mailraft.delivery.schedule.EngineResources;
+import io.mailraft.delivery.schedule.LimitedDomainMemory;
 import io.mailraft.delivery.schedule.OutcomeRecorder;
 import io.mailraft.delivery.schedule.SendPermitQueues;
 import io.mailraft.delivery.schedule.SourceHealthCache;
@@ -169,6 +170,7 @@ public final class DeliveryEngine implements AutoCloseable {
             new SendPermitQueues(permits, loops),
             new ConnectionLimits(loops),
             new SourceHealthCache(),
+            new LimitedDomainMemory(),
             demand,
             classifier,
             refusals,

@@ -287,6 +287,40 @@ class ClaimDemandListenerTest {
   }
 
   @Test
+  void i13_a_slow_site_with_countless_domains_fills_neither_the_heap_nor_the_zone()
+      throws Exception {
+    int domains = 8_000;
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        Feeder feeder = new Feeder();
+        TokenCounter tokens = new TokenCounter();
+        SmtpSink sink = sink("127.0.0.21", 0, SinkScript.OBEDIENT);
+        Rig rig =
+            Rig.byMx(sink.port(), dns.port())
+                .connections(100)
+                .feeder(feeder)
+                .throttling(tokens)
+                .throttles(Rig.rate("default", "1/hour", 1, Scope.CLUSTER))
+                .start()) {
+      host(dns, "other.example", "127.0.0.21");
+      dns.address("mx.slow.example", "127.0.0.21");
+      tokens.counter("default site=mx.slow.example:" + sink.port(), 1.0 / 3600, 1);
+      tokens.counter("default site=mx.other.example:" + sink.port(), 1.0 / 3600, 1);
+      List<Claim> claims = new ArrayList<>();
+      for (int i = 0; i < domains; i++) {
+        String domain = "t" + i + ("." + "a".repeat(50)).repeat(4) + ".example";
+        dns.mx(domain, 10, "mx.slow.example");
+        claims.addAll(rig.message("a@" + domain));
+      }
+      feeder.queue(claims);
+      feeder.await("a limit of the claims", () -> feeder.ended() >= domains / 8);
+      feeder.queue(rig.message("a@other.example"));
+
+      feeder.await("other mail", () -> !feeder.ends("other.example").isEmpty());
+      assertThat(feeder.ends("other.example").getFirst()).isInstanceOf(Outcome.Delivered.class);
+    }
+  }
+
+  @Test
   void a_zone_whose_connections_are_all_busy_limits_hardly_anybody() throws Exception {
     AtomicBoolean slow = new AtomicBoolean(true);
     CountDownLatch never = new CountDownLatch(1);

@@ -86,7 +86,14 @@ public final class DnsResolver {
     record Failed(String detail) implements Answer {}
   }
 
-  private record Question(String name, int type, boolean hostsFile) {}
+  private record Question(String name, int type, boolean hostsFile)
+      implements Comparable<Question> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Question other) {
+      return name.compareTo(other.name);
+    }
+  }
 
   private final Resolver resolver;
   private final Executor executor;

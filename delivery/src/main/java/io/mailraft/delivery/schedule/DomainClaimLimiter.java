@@ -25,6 +25,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A domain is also limited, to the claims that the zone holds, while its route lookup is slow.
  * Otherwise domains whose name servers do not answer could fill the zone's window.
+ *
+ * <p>Limited domains need {@link LimitedDomainMemory}. Without it, the claims of a site that is
+ * held back are deferred.
  */
 final class DomainClaimLimiter {
   /** Time for which a limited domain may hold claims in advance. */
@@ -56,6 +59,13 @@ final class DomainClaimLimiter {
       SmtpReply.of(
           451, "4.3.2", "The site is throttled or slow; the delivery returns to the queue");
 
+  /** Reason for deferring the claims of domains that cannot be limited. */
+  static final SmtpReply NO_MEMORY =
+      SmtpReply.of(451, "4.3.2", "Too many domains wait for slow sites; no attempt was made");
+
+  /** Number of domains above which a site is large for the {@link LimitedDomainMemory}. */
+  private static final int SMALL_SITE_DOMAINS_MAX = 16;
+
   private static final int CLAIMS_MAX = 10_000;
 
   /**
@@ -72,6 +82,7 @@ final class DomainClaimLimiter {
   private final String zone;
   private final ClaimDemandListener demand;
   private final ReceiverSettings receivers;
+  private final LimitedDomainMemory memory;
   private final Map<String, DomainClaims> claimsByDomain = new HashMap<>();
   private int sweepAt = SWEEP_MIN;
   private Optional<Integer> wanted = Optional.empty();
@@ -82,7 +93,12 @@ final class DomainClaimLimiter {
   /**
    * @param receivers settings for receivers until the routes of their domains are known
    */
-  DomainClaimLimiter(String zone, ClaimDemandListener demand, ReceiverSettings receivers) {
+  DomainClaimLimiter(
+      String zone,
+      ClaimDemandListener demand,
+      ReceiverSettings receivers,
+      LimitedDomainMemory memory) {
+    this.memory = memory;
     this.receivers = receivers;
     this.zone = zone;
     this.demand = demand;
@@ -153,6 +169,7 @@ final class DomainClaimLimiter {
       forgetSlowLookup(domainClaims);
       domainClaims.limit = Optional.empty();
       domainClaims.freedNanos = Optional.of(nowNanos);
+      memory.release(domainClaims);
       limited--;
       changes++;
       demand.unlimitDomain(zone, domainClaims.domain());
@@ -166,9 +183,11 @@ final class DomainClaimLimiter {
   void onSlowLookup(DomainClaims domainClaims, long nowNanos) {
     if (domainClaims.limit.isEmpty() && slowLookupClaims < SLOW_LOOKUP_CLAIMS_MAX) {
       int claims = domainClaims.held();
-      limit(domainClaims, claims, nowNanos);
-      domainClaims.slowLookupClaims = claims;
-      slowLookupClaims += claims;
+      limit(domainClaims, claims, false, nowNanos);
+      if (domainClaims.limit.isPresent()) {
+        domainClaims.slowLookupClaims = claims;
+        slowLookupClaims += claims;
+      }
     }
   }
 
@@ -234,7 +253,7 @@ final class DomainClaimLimiter {
    * caller removes the waiting claims.
    */
   void onNoConnectionShare(Site site, long nowNanos) {
-    site.domainClaims().forEach(domainClaims -> limit(domainClaims, 0, nowNanos));
+    site.domainClaims().forEach(domainClaims -> limit(domainClaims, 0, isLarge(site), nowNanos));
   }
 
   /**
@@ -270,6 +289,24 @@ final class DomainClaimLimiter {
     return Optional.of(nowNanos + (REVIEW_NANOS << Math.min(site.quietReviews, QUIET_MAX)));
   }
 
+  /**
+   * Removes and returns the waiting claims whose domains got no limit in a review, although their
+   * site is held back. They would fill the zone's window. A fixed next hop has the window for
+   * itself.
+   */
+  List<ActiveClaim> takeUnlimited(Site site, long nowNanos) {
+    boolean heldBack = site.heldBackNanos.filter(at -> at == nowNanos).isPresent();
+    return heldBack
+            && !site.route().fixed()
+            && site.domainClaims().stream().anyMatch(one -> one.limit.isEmpty())
+        ? site.takeIf(claim -> claim.domainClaims().limit.isEmpty())
+        : List.of();
+  }
+
+  private static boolean isLarge(Site site) {
+    return site.domainClaims().size() > SMALL_SITE_DOMAINS_MAX;
+  }
+
   private void forget(Site site, long nowNanos) {
     for (Iterator<DomainClaims> each = site.domainClaims().iterator(); each.hasNext(); ) {
       DomainClaims domainClaims = each.next();
@@ -291,7 +328,7 @@ final class DomainClaimLimiter {
           && nowNanos - domainClaims.limitedNanos >= ZERO_LIMIT_NANOS) {
         free(domainClaims, nowNanos);
       } else if (domainClaims.held() > 0) {
-        limit(domainClaims, 0, nowNanos);
+        limit(domainClaims, 0, isLarge(site), nowNanos);
         trim(site, domainClaims, surplus);
       }
     }
@@ -346,18 +383,22 @@ final class DomainClaimLimiter {
               ? PAUSED_CLAIMS
               : unthrottled ? domainClaims.endedPerSecond(nowNanos) * AHEAD_SECONDS : share;
       int claims = Math.clamp((long) Math.ceil(ahead), 1, CLAIMS_MAX);
-      limit(domainClaims, domainClaims.inProgress() + claims, nowNanos);
+      limit(domainClaims, domainClaims.inProgress() + claims, isLarge(site), nowNanos);
       trim(site, domainClaims, surplus);
     }
   }
 
   /**
    * Sets the limit of a domain. Small changes are ignored, except for a reduction that has lasted
-   * for {@link #CALM_NANOS}.
+   * for {@link #CALM_NANOS}. A domain stays without a limit if there is no memory for it, or if the
+   * zone wants no claims.
    */
-  private void limit(DomainClaims domainClaims, int claims, long nowNanos) {
+  private void limit(DomainClaims domainClaims, int claims, boolean largeSite, long nowNanos) {
     forgetSlowLookup(domainClaims);
     if (domainClaims.limit.isEmpty()) {
+      if (wanted.orElse(0) == 0 || !memory.reserve(domainClaims, largeSite)) {
+        return;
+      }
       limited++;
       domainClaims.limitedNanos = nowNanos;
       boolean relapse =

@@ -39,6 +39,9 @@ final class DomainClaims {
    */
   int slowLookupClaims;
 
+  /** Bytes that the domain has in the {@link LimitedDomainMemory}. */
+  int reservedBytes;
+
   /** Time at which the domain was limited. */
   long limitedNanos;
 

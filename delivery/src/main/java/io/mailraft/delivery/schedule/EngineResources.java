@@ -25,6 +25,7 @@ public record EngineResources(
     SendPermitQueues permitQueues,
     ConnectionLimits connectionLimits,
     SourceHealthCache healthCache,
+    LimitedDomainMemory limitedDomains,
     ClaimDemandListener demand,
     ReplyClassifier classifier,
     RefusalListener refusals,

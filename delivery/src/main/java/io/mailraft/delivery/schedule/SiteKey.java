@@ -18,10 +18,13 @@ import java.util.Optional;
  * @param refusedBy address of a host that is not used, for recipients that this host refused
  */
 record SiteKey(
-    String route,
-    List<BoundTo> binding,
-    ReceiverSettings settings,
-    Optional<InetAddress> refusedBy) {
+    String route, List<BoundTo> binding, ReceiverSettings settings, Optional<InetAddress> refusedBy)
+    implements Comparable<SiteKey> {
+  /** Keeps hash tables fast if a sender chooses names with the same hash. */
+  @Override
+  public int compareTo(SiteKey other) {
+    return route.compareTo(other.route);
+  }
 
   /** A throttle without its limits, which can change while the site stays. */
   record BoundTo(String entry, Throttle.Scope per) {}

@@ -25,7 +25,14 @@ public final class SourceHealthCache {
 
   private List<ReceiverAction> pauses = List.of();
 
-  private record Key(String source, String site) {}
+  private record Key(String source, String site) implements Comparable<Key> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Key other) {
+      int order = site.compareTo(other.site);
+      return order != 0 ? order : source.compareTo(other.source);
+    }
+  }
 
   private final Cache<Key, SourceHealth> all =
       Caffeine.newBuilder()

@@ -116,7 +116,9 @@ public final class Zone
     this.inherited = connections(predecessors);
     this.sources =
         new SourcePool(assignment, resources.helo(), resources.connectionContext().sources());
-    this.claimLimiter = new DomainClaimLimiter(name, resources.demand(), resources.receivers());
+    this.claimLimiter =
+        new DomainClaimLimiter(
+            name, resources.demand(), resources.receivers(), resources.limitedDomains());
     this.sites =
         new SiteRegistry(
             assignment,
@@ -495,6 +497,10 @@ public final class Zone
     List<ActiveClaim> surplus = new ArrayList<>(0);
     Optional<Long> next = claimLimiter.review(site, demand, nowNanos, surplus);
     outcomes.returned(surplus, DomainClaimLimiter.SURPLUS);
+    outcomes.deferred(
+        claimLimiter.takeUnlimited(site, nowNanos),
+        DomainClaimLimiter.NO_MEMORY,
+        AttemptRoute.NONE);
     next.ifPresent(at -> reviews.at(site, at));
     connections.scheduleResume(site);
     for (SiteSource siteSource : site.siteSources().values()) {

@@ -26,7 +26,14 @@ public final class HostFailureCache {
   private static final int SLOW_HOSTS_MAX = 5_000;
   private static final String ALL_SITES = "";
 
-  private record Key(String source, InetSocketAddress host, String site) {}
+  private record Key(String source, InetSocketAddress host, String site)
+      implements Comparable<Key> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Key other) {
+      return site.compareTo(other.site);
+    }
+  }
 
   private final Cache<Key, SmtpReply> dead =
       Caffeine.newBuilder()

@@ -26,7 +26,14 @@ public final class TlsHistory {
    * A host, and how its certificate was checked. Anybody can give an address a name, which the host
    * may refuse in SNI, so a failure concerns only this name.
    */
-  private record Attempted(InetSocketAddress host, String name, CertificateCheck check) {}
+  private record Attempted(InetSocketAddress host, String name, CertificateCheck check)
+      implements Comparable<Attempted> {
+    /** Keeps hash tables fast if a sender chooses names with the same hash. */
+    @Override
+    public int compareTo(Attempted other) {
+      return name.compareTo(other.name);
+    }
+  }
 
   private final Cache<Attempted, SmtpReply> failures =
       Caffeine.newBuilder()
