@@ -55,8 +55,11 @@ public final class DnsResolver {
   private static final Duration NEGATIVE_TTL = Duration.ofSeconds(60);
   private static final Duration FAILURE_TTL = Duration.ofSeconds(10);
 
-  /** Limit of the cache by the approximate heap use of its answers; about 50,000 usual ones. */
-  private static final int CACHE_BYTES_MAX = 32 << 20;
+  /**
+   * Limit of the cache by the approximate heap use of its answers; at most about 50,000 usual ones.
+   */
+  private static final long CACHE_BYTES_MAX =
+      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
 
   private static final int ANSWER_BYTES = 300;
   private static final int RECORD_BYTES = 250;
@@ -132,7 +135,8 @@ public final class DnsResolver {
     this.answers =
         Caffeine.newBuilder()
             .maximumWeight(CACHE_BYTES_MAX)
-            .weigher((Question question, Answer answer) -> heapBytes(answer))
+            .weigher(
+                (Question question, Answer answer) -> question.name().length() + heapBytes(answer))
             .executor(executor)
             .expireAfter(Expiry.<Question, Answer>creating((question, answer) -> ttl(answer)))
             .buildAsync();
@@ -304,7 +308,10 @@ public final class DnsResolver {
 
   private static int recordBytes(Record record) {
     int strings = record instanceof TXTRecord text ? text.getStringsAsByteArrays().size() : 0;
-    return RECORD_BYTES + record.rdataToWireCanonical().length + strings * STRING_BYTES;
+    return RECORD_BYTES
+        + record.getName().length()
+        + record.rdataToWireCanonical().length
+        + strings * STRING_BYTES;
   }
 
   private static Answer failed(Question question, Throwable thrown) {

@@ -4,14 +4,12 @@ import io.mailraft.config.ReplyCategory;
 import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Health of one source at one site, shared by all zones. A source is paused if the site does not
@@ -60,8 +58,15 @@ final class SourceHealth {
   /** Different recipients whose refusals in a row show that other mail would be refused, too. */
   static final int SEVERAL_RECIPIENTS = 3;
 
-  /** Mailboxes that were refused since the site last accepted a message; at most several each. */
-  private final Map<ReplyCategory, Set<String>> refused = new ConcurrentHashMap<>(0);
+  private static final List<ReplyCategory> CATEGORIES = List.of(ReplyCategory.values());
+  private static final int HASH_BITS = 26;
+  private static final int[] NONE = {};
+
+  /**
+   * Mailboxes that were refused since the site last accepted a message; at most several for each
+   * category. A mark has the category and a hash of the address, which would need far more memory.
+   */
+  private int[] refused = NONE;
 
   private volatile Optional<Pause> lastPause = Optional.empty();
   private volatile Optional<Long> testedNanos = Optional.empty();
@@ -98,16 +103,21 @@ final class SourceHealth {
    * since it last accepted a message.
    */
   synchronized boolean onRefused(ReplyCategory category, List<String> mailboxes) {
-    Set<String> counted = refused.computeIfAbsent(category, _ -> new HashSet<>());
-    for (int i = 0; i < mailboxes.size() && counted.size() < SEVERAL_RECIPIENTS; i++) {
-      counted.add(mailboxes.get(i));
+    int number = CATEGORIES.indexOf(category);
+    long counted = Arrays.stream(refused).filter(mark -> mark >>> HASH_BITS == number).count();
+    for (int i = 0; i < mailboxes.size() && counted < SEVERAL_RECIPIENTS; i++) {
+      int mark = (number << HASH_BITS) | (mailboxes.get(i).hashCode() & ((1 << HASH_BITS) - 1));
+      if (Arrays.stream(refused).noneMatch(known -> known == mark)) {
+        refused = IntStream.concat(Arrays.stream(refused), IntStream.of(mark)).toArray();
+        counted++;
+      }
     }
-    return counted.size() == SEVERAL_RECIPIENTS;
+    return counted == SEVERAL_RECIPIENTS;
   }
 
   /** Called when the site has accepted a message. */
-  void onDelivered() {
-    refused.clear();
+  synchronized void onDelivered() {
+    refused = NONE;
   }
 
   /** Called when a host of the site did not answer. */
@@ -147,7 +157,7 @@ final class SourceHealth {
 
   /** Pauses the source because the site has blocklisted it. */
   synchronized void blocklisted(SmtpReply reply, String host, Duration pause, long nowNanos) {
-    refused.clear();
+    refused = NONE;
     startPause(Cause.BLOCKLISTED, pause, reply, host, nowNanos);
   }
 

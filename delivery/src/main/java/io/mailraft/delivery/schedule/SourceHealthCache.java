@@ -15,10 +15,11 @@ import java.util.List;
  * the process ends or the cache is full; the next reply of the site then restores them.
  */
 public final class SourceHealthCache {
-  /** Limit of the cache by its approximate heap use; about 50,000 usual entries. */
-  private static final int CACHE_BYTES_MAX = 24 << 20;
+  /** Limit of the cache by its approximate heap use; at most about 40,000 usual entries. */
+  private static final long CACHE_BYTES_MAX =
+      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
 
-  private static final int ENTRY_BYTES = 400;
+  private static final int ENTRY_BYTES = 700;
 
   /** Longer than the longest pause, so that the next failure counts as a repeated one. */
   private static final Duration KEPT = Duration.ofMinutes(30);

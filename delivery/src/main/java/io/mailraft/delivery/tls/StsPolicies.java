@@ -30,8 +30,9 @@ import org.xbill.DNS.Type;
 public final class StsPolicies implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StsPolicies.class);
 
-  /** Limit of the cache by the approximate heap use; about 50,000 usual policies. */
-  private static final int CACHE_BYTES_MAX = 32 << 20;
+  /** Limit of the cache by the approximate heap use; at most about 50,000 usual policies. */
+  private static final long CACHE_BYTES_MAX =
+      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32);
 
   private static final int DOMAIN_BYTES = 300;
   private static final int PATTERN_BYTES = 80;
@@ -71,7 +72,8 @@ public final class StsPolicies implements AutoCloseable {
     this.policies =
         Caffeine.newBuilder()
             .maximumWeight(CACHE_BYTES_MAX)
-            .weigher((String domain, Optional<StsPolicy> policy) -> heapBytes(policy))
+            .weigher(
+                (String domain, Optional<StsPolicy> policy) -> domain.length() + heapBytes(policy))
             .expireAfterWrite(CHECKED_EVERY)
             .executor(executor)
             .buildAsync((domain, _) -> find(domain));

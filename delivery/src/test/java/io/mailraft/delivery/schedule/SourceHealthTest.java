@@ -2,7 +2,9 @@ package io.mailraft.delivery.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.ReplyCategory;
 import io.mailraft.delivery.SmtpReply;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,27 @@ class SourceHealthTest {
     health.works();
     health.dead(reply, "mx.example", now);
     assertThat(health.activePause(now).orElseThrow().untilNanos() - now).isLessThan(2 * MINUTE);
+  }
+
+  @Test
+  void i13_the_addresses_of_refused_mailboxes_are_not_kept() {
+    SourceHealth health = new SourceHealth();
+    WeakReference<String> mailbox = refuse(health, 1);
+
+    System.gc();
+
+    assertThat(mailbox.get()).isNull();
+    assertThat(health.onRefused(ReplyCategory.OTHER, List.of("b@example.com", "b@example.com")))
+        .isFalse();
+    assertThat(health.onRefused(ReplyCategory.RATE_LIMITED, List.of("c@example.com"))).isFalse();
+    assertThat(health.onRefused(ReplyCategory.OTHER, List.of("c@example.com", "d@example.com")))
+        .isTrue();
+  }
+
+  private static WeakReference<String> refuse(SourceHealth health, int number) {
+    String mailbox = number + "@example.com";
+    assertThat(health.onRefused(ReplyCategory.OTHER, List.of(mailbox))).isFalse();
+    return new WeakReference<>(mailbox);
   }
 
   @Test
