@@ -64,6 +64,11 @@ public record Throttle(
     return perSecond < 0.1 ? 1 : (int) Math.min(Integer.MAX_VALUE, Math.ceil(perSecond) + 1);
   }
 
+  /** Returns whether a counter belongs to one site. */
+  public static boolean isOfSite(String counter) {
+    return counter.contains(" site=");
+  }
+
   /**
    * Returns the name of the counter for a send. The first word is the key of the entry, so that the
    * keeper of the counter can find the limit in the document.

@@ -24,8 +24,10 @@ import io.mailraft.router.Router;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,8 +55,11 @@ public final class ReportProcessor {
   private final SrsSenders forwarded;
   private final ReportLimiter<ReturnPath> limiter =
       new ReportLimiter<>(ReportLimiter.REPORTS_PER_DAY_MAX);
-  private final ReportLimiter<String> forwardedLimiter =
+
+  /** Its keys are hashes of the addresses, which would need far more memory. */
+  private final ReportLimiter<UUID> forwardedLimiter =
       new ReportLimiter<>(ReportLimiter.FORWARDED_PER_DAY_MAX);
+
   private final PostmasterLimiter postmasterLimiter = new PostmasterLimiter(System::nanoTime);
 
   /** Creates a processor. */
@@ -88,7 +93,9 @@ public final class ReportProcessor {
   MessageId process(String recipient, byte[] beginning, Envelope envelope, Upload upload)
       throws QueueException {
     if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
-      if (!forwardedLimiter.admit(AsciiCase.lower(original.address()))) {
+      if (!forwardedLimiter.admit(
+          UUID.nameUUIDFromBytes(
+              AsciiCase.lower(original.address()).getBytes(StandardCharsets.UTF_8)))) {
         throw new QueueException(
             Reason.BUSY, "too much mail to " + recipient + " today, send it later");
       }

@@ -3,6 +3,7 @@ package io.mailraft.queue.grants;
 import io.mailraft.api.link.SlotRequest;
 import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
+import io.mailraft.config.Throttle;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,6 +40,13 @@ final class SlotAllocator {
 
   private static final long BUDGET_GRANT_MAX = 1000;
 
+  /** Memory above which further sites wait for a counter. Senders choose the number of sites. */
+  private static final long BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+
+  /** Estimate for a counter here and in the table, without the two copies of its name. */
+  private static final int COUNTER_BYTES = 500;
+
+  private long bytes;
   private final Map<String, Counter> counters = new HashMap<>();
 
   /** One review per counter, ordered by the earliest time at which the counter can be deleted. */
@@ -94,9 +102,14 @@ final class SlotAllocator {
     next.forEach((name, slot) -> add(name, slot, now));
   }
 
+  private static long bytes(String name) {
+    return COUNTER_BYTES + 2L * name.length();
+  }
+
   private Counter add(String name, long next, long now) {
     Counter counter = new Counter(next, now);
     counters.put(name, counter);
+    bytes += bytes(name);
     reviews.add(new Review(now + IDLE_NANOS, name));
     return counter;
   }
@@ -125,6 +138,9 @@ final class SlotAllocator {
   private Optional<GrantedSlots.Builder> grant(Request request, SlotSpacing spacing, long now) {
     String name = request.demand().getCounter();
     Counter known = counters.get(name);
+    if (known == null && bytes >= BYTES_MAX && Throttle.isOfSite(name)) {
+      return Optional.empty(); // The node asks again.
+    }
     Counter counter = known == null ? add(name, Long.MIN_VALUE, now) : known;
     counter.requestedAt = now;
     counter.demands.put(request.node(), new Demand(now, request.demand().getSends()));
@@ -194,6 +210,7 @@ final class SlotAllocator {
       if (at <= now) {
         decision.addForgotten(review.counter());
         counters.remove(review.counter());
+        bytes -= bytes(review.counter());
       } else {
         reviews.add(new Review(Math.min(at, now + REVIEW_INTERVAL_NANOS), review.counter()));
       }

@@ -61,6 +61,26 @@ final class SlotAllocatorTest {
   }
 
   @Test
+  void i13_counters_of_sites_have_limited_memory_and_other_counters_are_still_served() {
+    SlotAllocator allocator =
+        new SlotAllocator(Map.of(), _ -> Optional.of(new SlotSpacing(1_000, 0)), 10 * MINUTE);
+    String site = "default site=" + "a".repeat(250);
+    List<SlotAllocator.Request> requests = new ArrayList<>();
+    for (int i = 0; i < 70_000; i++) {
+      requests.add(request(site + i, 1));
+    }
+
+    assertThat(allocator.decide(requests, 10 * MINUTE, 0).getGrantsCount())
+        .isBetween(10_000, 69_000);
+    List<SlotAllocator.Request> others = List.of(request(site + 0, 1), request("example.com", 1));
+    assertThat(allocator.decide(others, 10 * MINUTE, 0).getGrantsCount()).isEqualTo(2);
+
+    var _ = allocator.decide(List.of(), 12 * MINUTE, 0);
+    assertThat(allocator.decide(List.of(requests.getLast()), 12 * MINUTE, 0).getGrantsCount())
+        .isOne();
+  }
+
+  @Test
   void the_counter_of_a_past_day_is_deleted() {
     SlotAllocator allocator =
         new SlotAllocator(
