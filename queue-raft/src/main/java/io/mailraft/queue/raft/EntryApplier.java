@@ -12,10 +12,19 @@ import io.mailraft.queue.store.Store;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /** Writer of log entries to the database of a replica, with a state machine. For one thread. */
 final class EntryApplier {
+  /** Number of recipients from which an entry is large. Each needs up to 4 KiB for its rows. */
+  private static final int LARGE_RECIPIENTS = 1_000;
+
+  /** Number of large entries that all groups apply at a time: one for each 256 MiB of heap. */
+  static final int LARGE_ENTRIES_MAX = Math.clamp(Runtime.getRuntime().maxMemory() >> 28, 1, 16);
+
+  private static final Semaphore LARGE_ENTRIES = new Semaphore(LARGE_ENTRIES_MAX, true);
+
   private final GroupSpec spec;
   private long stampMillis;
   private FormatLevel format = FormatLevel.FIRST;
@@ -68,10 +77,28 @@ final class EntryApplier {
             logged.getIndex(),
             Math.max(stampMillis, entry.getStampMillis()),
             format);
-    List<ApplyResult> results = write(logged, entry, at, store);
+    List<ApplyResult> results = writeInTurn(logged, entry, at, store);
     stampMillis = at.stampMillis();
     format = store.applied().format();
     return new Written(entry, at, results);
+  }
+
+  /** Without turns, a node that catches up would hold the rows of a large entry in each shard. */
+  private List<ApplyResult> writeInTurn(
+      LogEntryProto logged, Entry entry, AppliedPosition at, Store store) {
+    int recipients = 0;
+    for (Record record : entry.getRecordsList()) {
+      recipients += record.getStoreMessage().getRecipientsCount();
+    }
+    if (recipients < LARGE_RECIPIENTS) {
+      return write(logged, entry, at, store);
+    }
+    LARGE_ENTRIES.acquireUninterruptibly();
+    try {
+      return write(logged, entry, at, store);
+    } finally {
+      LARGE_ENTRIES.release();
+    }
   }
 
   private List<ApplyResult> write(
