@@ -35,6 +35,14 @@ public final class DomainName {
   }
 
   /**
+   * Returns a text with domains as programs with IDNA2003 read it. They replace more letters than
+   * the canonical form, such as sharp s by ss.
+   */
+  public static String folded(String text) {
+    return isAscii(text) ? text : Idna.fold(text);
+  }
+
+  /**
    * Returns whether the text is canonical already, as nearly every domain is. This check avoids
    * splitting the name into labels.
    */

@@ -2,6 +2,7 @@ package io.mailraft.config;
 
 import java.text.Normalizer;
 import java.text.Normalizer.Form;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -26,6 +27,7 @@ import java.util.Optional;
 final class Idna {
   private static final String PREFIX = "xn--";
   private static final int LABEL_CODE_POINTS_MAX = 63;
+  private static final int DOTLESS_I = 0x131;
 
   // Parameters of RFC 3492, section 5.
   private static final int BASE = 36;
@@ -67,11 +69,35 @@ final class Idna {
             codePoint -> {
               if (codePoint == 0x130) {
                 lower.append("i\u0307"); // Capital I with dot is the only letter that maps to two.
-              } else if (codePoint != 0xAD) { // Soft hyphens are ignored.
+              } else if (!isIgnored(codePoint)) {
                 lower.appendCodePoint(Character.toLowerCase(codePoint));
               }
             });
     return Normalizer.normalize(lower, Form.NFKC);
+  }
+
+  /** Returns whether UTS #46 removes a soft hyphen, or a letter or mark that is invisible. */
+  private static boolean isIgnored(int codePoint) {
+    return switch (codePoint) {
+      case 0xAD, 0x34F, 0x115F, 0x1160, 0x17B4, 0x17B5, 0x180B, 0x180C, 0x180D, 0x180F -> true;
+      default ->
+          (codePoint >= 0xFE00 && codePoint <= 0xFE0F)
+              || (codePoint >= 0xE0100 && codePoint <= 0xE01EF);
+    };
+  }
+
+  /** See {@link DomainName#folded}. */
+  static String fold(String text) {
+    StringBuilder folded = new StringBuilder(text.length());
+    for (int codePoint : text.codePoints().toArray()) {
+      boolean isLetter = Character.isLetter(codePoint) || isMark(Character.getType(codePoint));
+      if (codePoint < INITIAL_N || codePoint == DOTLESS_I || !isLetter) {
+        folded.appendCodePoint(codePoint);
+      } else {
+        folded.append(map(map(Character.toString(codePoint)).toUpperCase(Locale.ROOT)));
+      }
+    }
+    return folded.toString();
   }
 
   /** Returns whether the third and fourth characters are hyphens, as in an A-label. */

@@ -291,6 +291,27 @@ class SigningTest {
   }
 
   @Test
+  void i12_characters_that_receivers_ignore_do_not_hide_a_reserved_domain() throws Exception {
+    for (int ignored : new int[] {0x34F, 0x115F, 0x17B4, 0x180B, 0x3164, 0xFE0F, 0xE0100}) {
+      String header = "From: boss@exam" + Character.toString(ignored) + "ple.com";
+      assertThat(send("plain", "a@free.example", header).text()).as(header).contains("is reserved");
+    }
+  }
+
+  @Test
+  void i12_a_domain_that_some_receivers_read_as_a_reserved_one_is_not_signed() throws Exception {
+    node.set(account("express", "express.example", "\u03b1\u03b9\u03c3.example"));
+    for (String name :
+        List.of("expre\u00df", "news.expre\u1e9e", "\u03b1\u03b9\u03c2", "\u1fb3\u03c3")) {
+      String header = "From: boss@" + name + ".example";
+      assertThat(node.signers(send("plain", "a@free.example", header))).as(header).isEmpty();
+    }
+    assertThat(
+            node.signers(send("plain", "a@free.example", "From: Gro\u00df <a@ma\u00df.example>")))
+        .containsExactly(PROVIDER);
+  }
+
+  @Test
   void i12_accounts_of_the_users_file_need_the_right_for_reserved_domains() throws Exception {
     assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
     assertThat(node.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");

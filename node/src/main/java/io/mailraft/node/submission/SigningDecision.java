@@ -3,8 +3,10 @@ package io.mailraft.node.submission;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Signing;
 import io.mailraft.api.log.SigningScope;
+import io.mailraft.config.DomainName;
 import io.mailraft.delivery.SigningPermission;
 import io.mailraft.delivery.SigningPermission.Scope;
+import io.mailraft.node.mime.FromDomain;
 import io.mailraft.node.mime.ParsedHeaders;
 import io.mailraft.node.srs.SrsSenders;
 import io.mailraft.queue.QueueException;
@@ -61,6 +63,12 @@ public final class SigningDecision {
     boolean named = !domain.isEmpty() && domains.stream().allMatch(rights.limits()::namesDomain);
     if (returning && !named) {
       return never("mail to the sender of forwarded mail (SRS) is not signed");
+    }
+    if (!named) {
+      // Some receivers align signatures with these domains.
+      for (String field : headers.values("from")) {
+        domains.addAll(FromDomain.all(DomainName.folded(field)));
+      }
     }
     boolean ambiguous = domains.size() > 1 || domains.contains("");
     Signing.Builder signing = Signing.newBuilder().setDomain(domain).setAmbiguous(ambiguous);
