@@ -417,11 +417,7 @@ final class Node implements AutoCloseable {
             suppressionList,
             reports,
             audit::add);
-    SessionLimit sessions =
-        SessionLimit.ofHeap(
-            Stream.concat(config.smtp().stream(), config.reportListener().stream())
-                .mapToInt(SmtpConfig::maxConnections)
-                .sum());
+    SessionLimit sessions = SessionLimit.ofHeap(config.smtp(), config.reportListener());
     for (SmtpConfig listener : config.smtp()) {
       smtp.add(
           new SmtpListener(
@@ -450,7 +446,7 @@ final class Node implements AutoCloseable {
       smtp.add(
           new SmtpListener(
               listener,
-              new ReportSubmission(metered, processor),
+              new ReportSubmission(metered, processor, () -> queue().isDiskLow()),
               submission -> router().route(submission),
               new ReportRecipients(
                   this::reportSettings, returnPaths, forwardedSenders, listener.postmaster()),
@@ -459,7 +455,7 @@ final class Node implements AutoCloseable {
               nodeMetrics.smtp(listener.name()),
               new ListenerSecurity(
                   Optional.empty(), access.security(listener.tls()).identity(), Optional.empty()),
-              heap,
+              HeapBudget.forReports(),
               () -> HookChain.NONE,
               sessions.of(listener.maxConnections())));
     }

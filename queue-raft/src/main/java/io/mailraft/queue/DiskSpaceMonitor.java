@@ -17,9 +17,13 @@ final class DiskSpaceMonitor {
    */
   private static final long CHECK_INTERVAL_NANOS = 50_000_000;
 
+  /** Space above the minimum that counts as low: a tenth of the disk, up to this size. */
+  private static final long LOW_BYTES_MAX = 4L << 30;
+
   private final FileStore store;
   private final Path directory;
   private final long minFreeBytes;
+  private final long lowBytes;
   private long checkedNanos;
   private String problem = "";
   private long freeBytes;
@@ -31,6 +35,7 @@ final class DiskSpaceMonitor {
     this.directory = directory;
     this.store = Files.getFileStore(directory);
     this.minFreeBytes = minFreeBytes;
+    this.lowBytes = Math.min(store.getTotalSpace() / 10, LOW_BYTES_MAX);
     check();
   }
 
@@ -64,6 +69,11 @@ final class DiskSpaceMonitor {
   synchronized long freeBytes() {
     var _ = problem();
     return freeBytes;
+  }
+
+  /** Returns whether little space is left above {@code queue.minFreeBytes}. */
+  boolean isLow() {
+    return freeBytes() - lowBytes < minFreeBytes;
   }
 
   /** Returns whether no mail can be stored. See {@link #problem}. */

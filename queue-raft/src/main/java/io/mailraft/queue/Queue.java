@@ -831,6 +831,11 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return disk.full();
   }
 
+  /** Returns whether the disk of this node will soon be too full to store mail. */
+  public boolean isDiskLow() {
+    return disk.isLow();
+  }
+
   /** Returns why this node cannot accept mail; empty if it can. */
   public Optional<String> notReadyReason() {
     if (!accepting) {

@@ -207,23 +207,21 @@ public final class HeaderSectionFilter {
     if (dateValue.isEmpty()) {
       append("Date: " + DATE.format(now) + "\r\n");
     }
-    ParsedHeaders headers =
-        new ParsedHeaders(
-            section,
-            fieldsEnd,
-            messageIdValue.get(),
-            subjectValue.orElse(""),
-            fromValue,
-            sendingZoneValue,
-            tagValues);
     append("\r\n");
     append(firstBodyLine, 0, firstBodyLine.length);
-    return headers;
+    return new ParsedHeaders(
+        section,
+        fieldsEnd,
+        messageIdValue.get(),
+        subjectValue.orElse(""),
+        fromValue,
+        sendingZoneValue,
+        tagValues);
   }
 
   /** Returns the heap use in bytes. It does not grow while a small section is read. */
   public int heldBytes() {
-    return section.length + Math.max(INITIAL_BYTES, keptBytes);
+    return section.length + Math.max(INITIAL_BYTES, keptBytes + firstBodyLine.length);
   }
 
   /** Returns the heap that the result of {@link #fields} needs, in bytes. */

@@ -6,14 +6,16 @@ import io.mailraft.config.NotificationSettings;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.MessageSubmission;
 import io.mailraft.queue.QueueException;
+import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.RequestKey;
 import io.mailraft.queue.Upload;
 import io.mailraft.queue.grants.QuotaReservation;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Destination of the mail that the listener for reports accepts.
@@ -28,15 +30,21 @@ public final class ReportSubmission implements MessageSubmission {
 
   private final MessageSubmission queue;
   private final ReportProcessor processor;
+  private final BooleanSupplier isDiskLow;
 
-  public ReportSubmission(MessageSubmission queue, ReportProcessor processor) {
+  /**
+   * @param isDiskLow whether the remaining disk space is kept for the mail of known clients
+   */
+  public ReportSubmission(
+      MessageSubmission queue, ReportProcessor processor, BooleanSupplier isDiskLow) {
+    this.isDiskLow = isDiskLow;
     this.queue = queue;
     this.processor = processor;
   }
 
   @Override
   public Upload begin() throws QueueException {
-    return new ReportUpload(queue.begin(), processor);
+    return new ReportUpload(queue.begin());
   }
 
   @Override
@@ -69,14 +77,13 @@ public final class ReportSubmission implements MessageSubmission {
     return QuotaReservation.NONE;
   }
 
-  private static final class ReportUpload implements Upload {
+  private final class ReportUpload implements Upload {
     private final Upload upload;
-    private final ReportProcessor processor;
-    private final ByteArrayOutputStream beginning = new ByteArrayOutputStream();
+    private byte[] beginning = new byte[0];
+    private int length;
 
-    ReportUpload(Upload upload, ReportProcessor processor) {
+    ReportUpload(Upload upload) {
       this.upload = upload;
-      this.processor = processor;
     }
 
     @Override
@@ -86,12 +93,15 @@ public final class ReportSubmission implements MessageSubmission {
 
     @Override
     public void write(ByteBuffer bytes) throws QueueException {
-      int kept = Math.min(bytes.remaining(), BEGINNING_BYTES_MAX - beginning.size());
-      if (kept > 0) {
-        byte[] copy = new byte[kept];
-        bytes.duplicate().get(copy);
-        beginning.writeBytes(copy);
+      if (isDiskLow.getAsBoolean()) {
+        throw new QueueException(Reason.DISK_FULL, "too little disk space for reports");
       }
+      int kept = Math.min(bytes.remaining(), BEGINNING_BYTES_MAX - length);
+      if (length + kept > beginning.length) {
+        beginning = Arrays.copyOf(beginning, Math.min(2 * (length + kept), BEGINNING_BYTES_MAX));
+      }
+      bytes.duplicate().get(beginning, length, kept);
+      length += kept;
       upload.write(bytes);
     }
 
@@ -111,7 +121,7 @@ public final class ReportSubmission implements MessageSubmission {
     @Override
     public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
       return processor.process(
-          recipients.getFirst().getAddress(), beginning.toByteArray(), envelope, upload);
+          recipients.getFirst().getAddress(), Arrays.copyOf(beginning, length), envelope, upload);
     }
 
     @Override

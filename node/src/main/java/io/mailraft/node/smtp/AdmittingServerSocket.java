@@ -23,6 +23,9 @@ final class AdmittingServerSocket extends ServerSocket {
   /** A session that has been idle for less time is not closed to make room for another one. */
   private static final Duration IDLE_MIN = Duration.ofSeconds(1);
 
+  /** Holds the replies to 10,000 recipients. Linux would keep 4 MiB that a client does not read. */
+  private static final int SEND_BUFFER_BYTES = 192 << 10;
+
   private final ListenerContext context;
   private final ConnectionLimiter limiter;
   private final Set<ClientSocket> sockets;
@@ -91,9 +94,11 @@ final class AdmittingServerSocket extends ServerSocket {
     if (longest.isEmpty() || !longest.get().smtpSession().channel().closeIfIdle()) {
       return false;
     }
-    LOG.info(
-        "closed an idle connection to accept another client={}",
-        longest.get().smtpSession().client().getHostAddress());
+    if (context.refusalLines().admit()) {
+      LOG.info(
+          "closed an idle connection to accept another client={}",
+          longest.get().smtpSession().client().getHostAddress());
+    }
     return true;
   }
 
@@ -108,6 +113,7 @@ final class AdmittingServerSocket extends ServerSocket {
     context.events().sessionOpened();
     socket.begin(context, connection);
     socket.setTcpNoDelay(true);
+    socket.setSendBufferSize(SEND_BUFFER_BYTES);
     sockets.add(socket);
     if (stopping) {
       socket.smtpSession().channel().stop();

@@ -16,13 +16,15 @@ import org.slf4j.LoggerFactory;
  * @param domains returns the domain of a recipient
  * @param events receives events for metrics
  * @param security authentication, certificate and message hook
+ * @param refusalLines limit of the log lines about refusals
  */
 record ListenerContext(
     SmtpConfig config,
     SubmissionContext context,
     RecipientDomains domains,
     SmtpEvents events,
-    ListenerSecurity security) {
+    ListenerSecurity security,
+    RefusalLines refusalLines) {
   private static final Logger LOG = LoggerFactory.getLogger(ListenerContext.class);
 
   ListenerContext {
@@ -40,11 +42,13 @@ record ListenerContext(
   /** Logs and counts the refusal of a client. Returns the reply to it. */
   Reply refuse(InetAddress client, Refusal reason) {
     events.sessionRefused(reason);
-    LOG.info(
-        "connection refused listener={} client={} reason={}",
-        config.name(),
-        client.getHostAddress(),
-        reason);
+    if (refusalLines.admit()) {
+      LOG.info(
+          "connection refused listener={} client={} reason={}",
+          config.name(),
+          client.getHostAddress(),
+          reason);
+    }
     return switch (reason) {
       case NOT_ALLOWED -> Reply.NOT_ALLOWED;
       case TOO_MANY_CONNECTIONS -> Reply.TOO_MANY_CONNECTIONS;

@@ -374,7 +374,8 @@ final class SmtpChannel {
     if (deadline == NEVER || nowNanos - deadline < 0) {
       return;
     }
-    if (writing) {
+    // A read through TLS can block in a write, when it answers a key update.
+    if (writing || (expired && nowNanos - deadline > writeNanos)) {
       closeNow();
     } else {
       expired = true;

@@ -85,7 +85,9 @@ public final class SmtpListener implements AutoCloseable {
             clock,
             heap,
             hooks);
-    this.context = new ListenerContext(config, submissionContext, domains, events, security);
+    this.context =
+        new ListenerContext(
+            config, submissionContext, domains, events, security, new RefusalLines(config.name()));
     this.connectionsMax = Math.min(config.maxConnections(), connectionsMax);
     this.limiter = new ConnectionLimiter(config, this.connectionsMax);
     Duration shortestTimeout =

@@ -436,6 +436,9 @@ final class SmtpSession {
 
   /** Writes a refused message to the message log. */
   void logRefusal(boolean smtpUtf8, String sender, int recipients, Reply reply) {
+    if (account.isEmpty() && !listenerContext.refusalLines().admit()) {
+      return;
+    }
     MessageLog.refused(
         clientInfo(smtpUtf8)
             .refused(listenerContext.context().listener(), sender, recipients, reply.toString()));

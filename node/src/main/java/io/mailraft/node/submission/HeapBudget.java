@@ -15,6 +15,7 @@ public final class HeapBudget {
   static final int PIECE_BYTES = 16 << 10;
 
   private static final int HEAP_DIVISOR = 8;
+  private static final int REPORTS_HEAP_DIVISOR = 32;
 
   private final int piecesPerClientMax;
   private final Map<String, Integer> piecesByClient = new HashMap<>();
@@ -31,6 +32,11 @@ public final class HeapBudget {
   /** Returns a budget of one eighth of the maximum heap size. */
   public static HeapBudget ofHeap() {
     return new HeapBudget(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+  }
+
+  /** Returns a separate budget for the listener for reports, which everybody can use up. */
+  public static HeapBudget forReports() {
+    return new HeapBudget(Runtime.getRuntime().maxMemory() / REPORTS_HEAP_DIVISOR);
   }
 
   /**

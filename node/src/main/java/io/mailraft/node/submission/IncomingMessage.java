@@ -159,7 +159,9 @@ public final class IncomingMessage implements AutoCloseable {
 
   private void endHeaders() throws InvalidContentException, QueueException, HookException {
 
+    int before = headers.heldBytes();
     ParsedHeaders parsed = seal();
+    reserve(headers.heldBytes() - before);
     parsedHeaders = Optional.of(parsed);
     if (headers.receivedHeaders() > context.limits().maxReceivedHeaders()) {
       throw new InvalidContentException(Fault.MAIL_LOOP);

@@ -43,7 +43,7 @@
  *
  * <p>The heap use of objects is estimated. Measured for SMTP sessions (JDK 25, 1,000 sessions,
  * after a full collection): 17 KiB when silent, 19 KiB after EHLO, 30 KiB with TLS, 63 KiB with
- * TLS, a recipient and content.
+ * TLS, a recipient and content. A client that also fills all buffers of TLS reaches 199 KiB.
  */
 @NullMarked
 package io.mailraft.node.submission;

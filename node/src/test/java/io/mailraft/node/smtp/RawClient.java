@@ -32,7 +32,7 @@ final class RawClient implements AutoCloseable {
     this(new Socket(address.getAddress(), address.getPort()));
   }
 
-  private RawClient(Socket connected) throws IOException {
+  RawClient(Socket connected) throws IOException {
     socket = connected;
     socket.setSoTimeout(TIMEOUT_MILLIS);
     socket.setTcpNoDelay(true);

@@ -57,7 +57,12 @@ public final class SmtpParsers {
     SubmissionContext submission = submissionContext(settings);
     ListenerContext context =
         new ListenerContext(
-            config, submission, EmailAddresses::domainOf, new RecordedEvents(), settings.security);
+            config,
+            submission,
+            EmailAddresses::domainOf,
+            new RecordedEvents(),
+            settings.security,
+            new RefusalLines("feeder"));
     Map<String, SmtpCommand> commands = new HashMap<>();
     Stream.concat(
             Stream.of(
