@@ -119,12 +119,7 @@ final class AdminListener {
     if (client == null) {
       return; // The client has disconnected.
     }
-    // Channel.close would wait for the answer of the client.
-    Runnable close =
-        () ->
-            channel
-                .eventLoop()
-                .execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
+    Runnable close = () -> Disconnect.soon(channel);
     connections.add(client, close);
     channel.closeFuture().addListener(_ -> connections.onClosed(client, close));
   }

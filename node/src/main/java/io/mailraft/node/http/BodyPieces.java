@@ -55,6 +55,7 @@ final class BodyPieces extends ChannelInboundHandlerAdapter {
     Http2ConnectionHandler http2 = pipeline.get(Http2ConnectionHandler.class);
     if (http2 != null) {
       http2.decoder().frameListener(new Http2Bodies(http2));
+      http2.decoder().frameListener(new HeaderTableLimit(http2));
       return true;
     }
     for (var entry : pipeline) {

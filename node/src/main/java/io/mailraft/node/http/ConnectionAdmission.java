@@ -3,7 +3,6 @@ package io.mailraft.node.http;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.HttpConfig;
 import io.mailraft.node.auth.ClientNetwork;
-import io.mailraft.node.http.server.RequestLimiter;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
@@ -28,7 +27,7 @@ final class ConnectionAdmission {
   private static final long LOG_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final HttpConfig config;
-  private final RequestLimiter connections;
+  private final Places connections;
   private final AtomicLong logged = new AtomicLong(System.nanoTime() - LOG_NANOS);
 
   ConnectionAdmission(HttpConfig config) {
@@ -40,7 +39,7 @@ final class ConnectionAdmission {
    */
   ConnectionAdmission(HttpConfig config, int max) {
     this.config = config;
-    this.connections = new RequestLimiter(max);
+    this.connections = new Places(max);
   }
 
   /**
@@ -59,12 +58,11 @@ final class ConnectionAdmission {
       return;
     }
     String client = proxy ? "connection " + channel.id().asLongText() : ClientNetwork.of(address);
-    switch (connections.acquire(client)) {
-      case ACQUIRED -> channel.closeFuture().addListener(_ -> connections.release(client));
-      case LIMIT_REACHED -> reject(channel, address, "limit of open connections reached");
-      case CLIENT_LIMIT_REACHED ->
-          reject(channel, address, "limit of open connections per client reached");
-    }
+    connections
+        .take(client, () -> Disconnect.soon(channel))
+        .ifPresentOrElse(
+            place -> channel.closeFuture().addListener(_ -> place.release()),
+            () -> reject(channel, address, "limit of open connections reached"));
   }
 
   private void reject(Channel channel, InetAddress address, String reason) {

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.WriteBufferWaterMark;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.ssl.ApplicationProtocolNegotiationHandler;
@@ -22,10 +23,15 @@ final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
   /** Several frames for each of the {@link HttpServers#STREAMS_PER_CONNECTION} streams. */
   private static final int WAITING_MAX = 500;
 
+  /** Further content waits in its stream, which frees it if the client resets the stream. */
+  private static final WriteBufferWaterMark CONTENT_BYTES =
+      new WriteBufferWaterMark(16 << 10, 32 << 10);
+
   private int waiting;
 
   /** Adds the limit to the pipeline of a new connection, where it sees frames before encryption. */
   static void addTo(ChannelPipeline pipeline) {
+    pipeline.channel().config().setWriteBufferWaterMark(CONTENT_BYTES);
     var negotiation = pipeline.context(ApplicationProtocolNegotiationHandler.class);
     if (negotiation == null) {
       pipeline.addFirst(new ControlFrameLimit());
@@ -36,7 +42,7 @@ final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    if (!(message instanceof ByteBuf bytes && isControlFrame(bytes))) {
+    if (!(message instanceof ByteBuf bytes && (isControlFrame(bytes) || beginsHeaders(bytes)))) {
       var _ = context.write(message, promise);
       return;
     }
@@ -49,8 +55,14 @@ final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
     }
   }
 
+  /** Flow control does not apply to header fields, and they stay after a reset of their stream. */
+  private static boolean beginsHeaders(ByteBuf bytes) {
+    return bytes.readableBytes() == Http2CodecUtil.FRAME_HEADER_LENGTH
+        && bytes.getByte(bytes.readerIndex() + 3) == Http2FrameTypes.HEADERS;
+  }
+
   /** Netty writes each of these frames as one buffer. */
-  private static boolean isControlFrame(ByteBuf bytes) {
+  static boolean isControlFrame(ByteBuf bytes) {
     int start = bytes.readerIndex();
     int payload = bytes.readableBytes() - Http2CodecUtil.FRAME_HEADER_LENGTH;
     if (payload < 0 || bytes.getUnsignedMedium(start) != payload) {

@@ -18,6 +18,7 @@ import io.mailraft.node.auth.Authenticator;
 import io.mailraft.node.auth.ConsoleSessions;
 import io.mailraft.node.auth.Credentials;
 import io.mailraft.node.auth.Transport;
+import io.mailraft.node.http.server.RequestEnd;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +85,8 @@ final class HttpAuthenticator implements DecoratingHttpServiceFunction {
     if (result.isDone()) {
       return respond(result.join(), delegate, context, request);
     }
-    return HttpResponse.of(
+    return RequestEnd.respondLater(
+        context,
         result.thenApplyAsync(
             received -> {
               try {
@@ -106,7 +108,8 @@ final class HttpAuthenticator implements DecoratingHttpServiceFunction {
   /** Serves a request of the web console. A session that has ended counts as none. */
   private HttpResponse withSession(
       String token, HttpService delegate, ServiceRequestContext context, HttpRequest request) {
-    return HttpResponse.of(
+    return RequestEnd.respondLater(
+        context,
         CompletableFuture.supplyAsync(
                 () -> session(token, context), context.blockingTaskExecutor().withoutContext())
             .thenApplyAsync(

@@ -19,6 +19,7 @@ import io.mailraft.config.MetricsConfig;
 import io.mailraft.node.auth.ListenerSecurity;
 import io.mailraft.node.auth.TlsIdentity;
 import io.mailraft.node.http.console.ConsoleFiles;
+import io.mailraft.node.http.server.RequestEnd;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.net.InetAddress;
@@ -108,6 +109,8 @@ final class HttpListener {
             .childChannelPipelineCustomizer(FramingCheck::addTo)
             .childChannelPipelineCustomizer(BodyPieces::addTo)
             .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
+            .childChannelPipelineCustomizer(
+                pipeline -> UnreadTimeout.addTo(pipeline, UnreadTimeout.INTERVAL))
             .gracefulShutdownTimeout(QUIET, REQUESTS_GRACE)
             .disableServerHeader()
             .blockingTaskExecutor(HttpServers.blockingExecutor("http-"), true)
@@ -217,7 +220,8 @@ final class HttpListener {
   /** Computes the response on a blocking thread, because it may access the disk. */
   private static HttpResponse respondAsync(
       ServiceRequestContext context, Supplier<HttpResponse> response) {
-    return HttpResponse.of(
+    return RequestEnd.respondLater(
+        context,
         CompletableFuture.supplyAsync(response, context.blockingTaskExecutor().withoutContext()));
   }
 

@@ -13,6 +13,7 @@ import io.mailraft.node.auth.ClientNetwork;
 import io.mailraft.node.http.server.RequestEnd;
 import io.mailraft.node.http.server.RequestLimiter;
 import io.netty.channel.Channel;
+import java.util.Optional;
 
 /**
  * Limit of responses that clients have not read completely. Without it, clients that send requests
@@ -22,7 +23,7 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
   private static final long BYTES_PER_RESPONSE = 128 << 10;
   private static final int REFUSALS_MIN = 2 * HttpServers.STREAMS_PER_CONNECTION;
 
-  private final RequestLimiter responses;
+  private final Places responses;
 
   /** Unread refusals hold their requests, too. Above this limit, the connection closes. */
   private final RequestLimiter refusals;
@@ -36,7 +37,7 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
    * @param max limit for all clients together
    */
   OpenResponseLimit(int max) {
-    this.responses = new RequestLimiter(max);
+    this.responses = new Places(max);
     this.refusals = new RequestLimiter(Math.max(REFUSALS_MIN, max / 4));
   }
 
@@ -44,7 +45,8 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
   public HttpResponse serve(
       HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
     String client = ClientNetwork.of(context.clientAddress());
-    if (responses.acquire(client) != RequestLimiter.Permit.ACQUIRED) {
+    Optional<Places.Place> place = responses.take(client, () -> Disconnect.soon(context));
+    if (place.isEmpty()) {
       if (refusals.acquire(client) == RequestLimiter.Permit.ACQUIRED) {
         RequestEnd.then(context, () -> refusals.release(client));
       } else {
@@ -53,7 +55,7 @@ final class OpenResponseLimit implements DecoratingHttpServiceFunction {
       return HttpResponse.of(
           ResponseHeaders.of(HttpStatus.SERVICE_UNAVAILABLE, HttpHeaderNames.RETRY_AFTER, "5"));
     }
-    RequestEnd.then(context, () -> responses.release(client));
+    RequestEnd.afterWork(context, place.get()::release);
     return delegate.serve(context, request);
   }
 

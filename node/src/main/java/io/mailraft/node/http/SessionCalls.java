@@ -26,12 +26,14 @@ import io.mailraft.node.auth.ConsoleSessions.Session;
 import io.mailraft.node.auth.ConsoleSessions.Token;
 import io.mailraft.node.http.admin.JsonMessages;
 import io.mailraft.node.http.server.ErrorMapper;
+import io.mailraft.node.http.server.RequestEnd;
 import io.mailraft.queue.QueueException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
@@ -72,7 +74,8 @@ public final class SessionCalls {
         .requestTimeout(TIMEOUT)
         .build(
             (context, request) ->
-                HttpResponse.of(
+                RequestEnd.respondLater(
+                    context,
                     request
                         .aggregate()
                         .thenApplyAsync(
@@ -83,8 +86,11 @@ public final class SessionCalls {
         .requestTimeout(TIMEOUT)
         .build(
             (context, request) ->
-                HttpResponse.of(
-                    () -> end(context, request), context.blockingTaskExecutor().withoutContext()));
+                RequestEnd.respondLater(
+                    context,
+                    CompletableFuture.supplyAsync(
+                        () -> end(context, request),
+                        context.blockingTaskExecutor().withoutContext())));
   }
 
   /** Returns the token in the session cookie of a request. */

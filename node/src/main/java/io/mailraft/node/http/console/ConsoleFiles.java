@@ -4,15 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.node.http.server.Content;
 import io.mailraft.node.http.server.WebJar;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -156,7 +155,8 @@ public final class ConsoleFiles {
 
   private static HttpService file(ResponseHeadersBuilder headers, byte[] content) {
     ResponseHeaders built = headers.build();
-    return (context, request) -> HttpResponse.of(built, HttpData.wrap(content));
+    Content shared = new Content(content);
+    return (context, request) -> shared.response(built);
   }
 
   /** Returns a service that compresses the file for clients that accept gzip. */

@@ -1,6 +1,5 @@
 package io.mailraft.node.http.v1;
 
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -8,6 +7,8 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.node.http.server.Content;
+import io.mailraft.node.http.server.RequestEnd;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -82,10 +83,11 @@ final class DocsPage {
         .get("/v1/openapi.json")
         .build(
             (context, request) ->
-                HttpResponse.of(
+                RequestEnd.respondLater(
+                    context,
                     document
                         .text()
-                        .thenApply(text -> response(MediaType.JSON_UTF_8, withExampleTime(text)))));
+                        .thenApply(text -> response(MediaType.JSON_UTF_8, document.today(text)))));
     HttpService page = file(MediaType.HTML_UTF_8, PAGE.getBytes(StandardCharsets.UTF_8));
     server.route().get("/docs").build(page);
     server.route().get("/docs/").build(page);
@@ -102,6 +104,8 @@ final class DocsPage {
   private static final class Document {
     private final UnaryOperator<String> complete;
     private Optional<CompletableFuture<String>> text = Optional.empty();
+    private LocalDate day = LocalDate.MIN;
+    private Content content = new Content(new byte[0]);
 
     Document(UnaryOperator<String> complete) {
       this.complete = complete;
@@ -115,19 +119,22 @@ final class DocsPage {
       return created;
     }
 
+    /** Returns the document with an example of {@code sendAt} that a node accepts today. */
+    synchronized Content today(String stored) {
+      // Wall clock, because sendAt is a calendar time.
+      LocalDate today = LocalDate.now(ZoneOffset.UTC);
+      if (!today.equals(day)) {
+        String example = SEND_AT.replace("2030-01-31", today.plusDays(1).toString());
+        content = new Content(stored.replace(SEND_AT, example).getBytes(StandardCharsets.UTF_8));
+        day = today;
+      }
+      return content;
+    }
+
     private String create() {
       return complete.apply(
           new String(resource("io/mailraft/node/http/v1/openapi.json"), StandardCharsets.UTF_8));
     }
-  }
-
-  /** Returns the document with an example of {@code sendAt} that a node accepts today. */
-  private static byte[] withExampleTime(String stored) {
-    // Wall clock, because sendAt is a calendar time.
-    LocalDate tomorrow = LocalDate.now(ZoneOffset.UTC).plusDays(1);
-    return stored
-        .replace(SEND_AT, SEND_AT.replace("2030-01-31", tomorrow.toString()))
-        .getBytes(StandardCharsets.UTF_8);
   }
 
   private static void webjar(ServerBuilder server, String version, String name, MediaType type) {
@@ -139,10 +146,11 @@ final class DocsPage {
   }
 
   private static HttpService file(MediaType type, byte[] content) {
-    return (context, request) -> response(type, content);
+    Content shared = new Content(content);
+    return (context, request) -> response(type, shared);
   }
 
-  private static HttpResponse response(MediaType type, byte[] content) {
+  private static HttpResponse response(MediaType type, Content content) {
     ResponseHeaders headers =
         ResponseHeaders.builder(HttpStatus.OK)
             .contentType(type)
@@ -150,7 +158,7 @@ final class DocsPage {
             .set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff")
             .set(HttpHeaderNames.REFERRER_POLICY, "no-referrer")
             .build();
-    return HttpResponse.of(headers, HttpData.wrap(content));
+    return content.response(headers);
   }
 
   private static String version() {
