@@ -4,7 +4,6 @@ import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.BufferedInputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -226,7 +225,14 @@ final class StsPolicyFetcher implements AutoCloseable {
 
     @Override
     public InputStream getInputStream() throws IOException {
-      return new FilterInputStream(super.getInputStream()) {
+      InputStream in = super.getInputStream();
+      // No FilterInputStream: at a close, the JDK skips input for as long as some is available.
+      return new InputStream() {
+        @Override
+        public void close() throws IOException {
+          in.close();
+        }
+
         @Override
         public int read() throws IOException {
           count(1);
