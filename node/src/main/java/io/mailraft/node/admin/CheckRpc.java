@@ -1,5 +1,6 @@
 package io.mailraft.node.admin;
 
+import io.grpc.Status;
 import io.mailraft.api.admin.CheckDomainRequest;
 import io.mailraft.api.admin.CheckDomainResponse;
 import io.mailraft.api.admin.CheckFinding;
@@ -10,12 +11,17 @@ import io.mailraft.node.mime.HeaderList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 
 /** RPC that checks a sender domain. */
 final class CheckRpc {
   /** Limit of the header section. Each of its lines costs several objects. */
   private static final int HEADER_BYTES_MAX = 256 << 10;
 
+  /** Limit of concurrent checks. Each can keep some MiB of DNS answers. */
+  private static final int CHECKS_MAX = 8;
+
+  private final Semaphore checks = new Semaphore(CHECKS_MAX);
   private final DomainCheck check;
 
   CheckRpc(DomainCheck check) {
@@ -42,7 +48,7 @@ final class CheckRpc {
     }
     byte[] header = request.getHeader().toByteArray();
     List<Finding> findings =
-        check.check(
+        limited(
             domain,
             header.length == 0
                 ? Optional.empty()
@@ -59,5 +65,18 @@ final class CheckRpc {
               .setRemedy(finding.remedy().orElse("")));
     }
     return response.build();
+  }
+
+  private List<Finding> limited(String domain, Optional<HeaderList> header) {
+    if (!checks.tryAcquire()) {
+      throw ErrorStatus.error(
+          Status.RESOURCE_EXHAUSTED,
+          "this node checks " + CHECKS_MAX + " domains already; try again later");
+    }
+    try {
+      return check.check(domain, header);
+    } finally {
+      checks.release();
+    }
   }
 }
