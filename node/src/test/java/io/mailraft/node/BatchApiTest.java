@@ -2,6 +2,11 @@ package io.mailraft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.mailraft.node.http.server.ErrorMapper;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -9,12 +14,14 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Send API over HTTP: batches and their templates. */
 @Tag("slow")
@@ -140,6 +147,45 @@ class BatchApiTest extends SendApiCase {
         .contains("the output is longer than")
         .contains("more than 200 sections")
         .contains("other delimiters are not supported");
+  }
+
+  @Test
+  void i13_a_batch_ends_when_its_client_has_left() throws Exception {
+    String body =
+        """
+        {"template": {"from": "a@example.com", "to": "b@example.net", "subject": "abandoned",
+          "text": "{{#l}}{{#l}}{{/l}}{{/l}}", "data": {"l": [%s1]}}, "messages": [%s{}]}
+        """
+            .formatted("1,".repeat(480), "{},".repeat(999));
+    String head =
+        "POST %s HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+            .concat("Content-Length: %d\r\n\r\n")
+            .formatted(BATCH, body.length());
+    Logger errors = (Logger) LoggerFactory.getLogger(ErrorMapper.class);
+    List<String> lines = new CopyOnWriteArrayList<>();
+    AppenderBase<ILoggingEvent> log =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            lines.add(event.getFormattedMessage());
+          }
+        };
+    log.start();
+    errors.addAppender(log);
+    errors.setLevel(Level.DEBUG);
+    try {
+      try (Socket socket =
+          new Socket(InetAddress.ofLiteral("127.0.0.1"), URI.create(base).getPort())) {
+        socket.getOutputStream().write((head + body).getBytes(StandardCharsets.US_ASCII));
+        await("the first message", () -> !arrived("Subject: abandoned").isEmpty());
+      }
+      String ended = "client disconnected request=\"POST " + BATCH + "\"";
+      await("the end", () -> lines.contains(ended) || arrived("Subject: abandoned").size() == 1000);
+      assertThat(lines).contains(ended);
+    } finally {
+      errors.setLevel(null);
+      errors.detachAppender(log);
+    }
   }
 
   @Test

@@ -155,6 +155,18 @@ public final class HttpCall {
     return Account.isCurrent(context);
   }
 
+  /**
+   * Ends long work whose response nobody waits for.
+   *
+   * @throws ClientDisconnectedException if the client has disconnected or cancelled the request
+   */
+  public void checkClientWaits() throws ClientDisconnectedException {
+    Throwable cause = context.cancellationCause();
+    if (cause != null) {
+      throw new ClientDisconnectedException("the client does not wait for the response", cause);
+    }
+  }
+
   /** Returns the TLS version and cipher of the connection; empty without TLS. */
   public String tls() {
     return Optional.ofNullable(context.sslSession()).map(TlsIdentity::words).orElse("");

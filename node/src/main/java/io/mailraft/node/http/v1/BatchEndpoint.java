@@ -143,6 +143,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
           template = Optional.of(tree(text, parts.template().get()));
         }
         submitAll(
+            exchange,
             parts.messages(),
             new Batch(text, template, templateBytes, client, idempotencyKey, results));
       } finally {
@@ -185,12 +186,17 @@ public final class BatchEndpoint implements BlockingCalls.Call {
     }
   }
 
-  /** Submits all messages. Returns after each has its result. */
-  private void submitAll(List<BatchReader.Item> items, Batch batch) throws IOException {
+  /**
+   * Submits all messages. Returns after each has its result. Starts no further message if the
+   * client has left, because a template lets a small request cause a long time of work.
+   */
+  private void submitAll(HttpCall exchange, List<BatchReader.Item> items, Batch batch)
+      throws IOException {
     List<Future<?>> running = new ArrayList<>();
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("batch-", 0).factory())) {
       for (int i = 0; i < items.size(); i++) {
+        exchange.checkClientWaits();
         int index = i;
         BatchReader.Item item = items.get(index);
         int bytes = item.range().length() + batch.templateBytes();

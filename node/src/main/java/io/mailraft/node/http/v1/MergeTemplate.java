@@ -47,6 +47,7 @@ final class MergeTemplate {
   private final String path;
   private final TemplateBudget budget;
   private final Template template;
+  private final int comments;
 
   /**
    * Compiles a template. The object must be used by one thread only.
@@ -71,6 +72,7 @@ final class MergeTemplate {
     }
     checkCount(SECTIONS_MAX, "sections", SECTION, text);
     checkCount(COMMENTS_MAX, "comments", COMMENT, text);
+    this.comments = countTags(COMMENT, text);
     try {
       this.template =
           (html ? HTML : PLAIN).withCollector(budget).withFormatter(budget).compile(text);
@@ -110,6 +112,7 @@ final class MergeTemplate {
    */
   String merge(Map<String, Object> data) throws JsonInputException {
     BoundedWriter out = new BoundedWriter();
+    budget.beginTemplate(comments);
     try {
       template.execute(data, out);
     } catch (MustacheException e) {

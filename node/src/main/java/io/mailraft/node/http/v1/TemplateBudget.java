@@ -3,8 +3,8 @@ package io.mailraft.node.http.v1;
 import com.samskivert.mustache.Mustache;
 import com.samskivert.mustache.MustacheException;
 import com.samskivert.mustache.Template;
-import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -25,6 +25,10 @@ final class TemplateBudget implements Mustache.Collector, Mustache.Formatter {
   /** Names cost more steps if they are longer, because a lookup reads the complete name. */
   private static final int CHARS_PER_STEP = 16;
 
+  /** The library passes comments without a call of this class, so each iteration pays for them. */
+  private static final int COMMENTS_PER_STEP = 4;
+
+  private int iterationSteps = 1;
   private int steps;
   private int stepsSinceYield;
 
@@ -40,6 +44,11 @@ final class TemplateBudget implements Mustache.Collector, Mustache.Formatter {
         chargeLookup(name);
         return Template.NO_FETCHER_FOUND;
       };
+
+  /** Announces the template that is merged next. */
+  void beginTemplate(int comments) {
+    iterationSteps = 1 + comments / COMMENTS_PER_STEP;
+  }
 
   private void chargeLookup(String name) {
     charge(1 + name.length() / CHARS_PER_STEP);
@@ -96,7 +105,7 @@ final class TemplateBudget implements Mustache.Collector, Mustache.Formatter {
 
       @Override
       public Object next() {
-        charge(1);
+        charge(iterationSteps);
         return elements.next();
       }
     };
@@ -108,8 +117,19 @@ final class TemplateBudget implements Mustache.Collector, Mustache.Formatter {
     return String.valueOf(value);
   }
 
+  /**
+   * Returns a cache that keeps nothing. The keys of the library are not comparable, so names with
+   * the same hash code would need quadratic time.
+   */
   @Override
   public <K, V> Map<K, V> createFetcherCache() {
-    return new HashMap<>();
+    return new LinkedHashMap<>() {
+      private static final long serialVersionUID = 1;
+
+      @Override
+      protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
+        return true;
+      }
+    };
   }
 }
