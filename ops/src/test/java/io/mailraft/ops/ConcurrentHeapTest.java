@@ -12,6 +12,7 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -126,6 +127,35 @@ class ConcurrentHeapTest {
           ClusterRun.TIMEOUT, "mail arrives", () -> run.messages() >= 300 || !node.isAlive());
       assertThat(node.isAlive()).isTrue();
       node.kill(); // A clean stop would wait for the batches.
+    }
+  }
+
+  @Test
+  void i13_many_clients_cancel_a_message_with_many_recipients() throws Exception {
+    String domain = ("d".repeat(55) + ".").repeat(3) + "example";
+    String message =
+        """
+        {"from": "sender@example.com", "to": "a@example.net", "text": "x", "sendAt": "%s",
+         "envelope": {"from": "sender@example.com", "to": %s}}
+        """
+            .formatted(
+                Instant.now().plus(Duration.ofHours(1)),
+                IntStream.range(0, 2_000)
+                    .mapToObj(i -> "\"%060d@%s\"".formatted(i, domain))
+                    .toList());
+    try (ClusterRun run = start("concurrent-orders", SinkScript.OBEDIENT);
+        HttpCalls calls = new HttpCalls(run.cluster.node("n1"))) {
+      NodeProcess node = run.cluster.node("n1");
+      Answer stored = calls.post("/v1/messages", HttpCalls.JSON, message.getBytes(ISO_8859_1));
+      assertThat(stored.status()).as("%s", stored).isEqualTo(202);
+
+      sendMany(node, "DELETE /v1/messages/" + stored.text("id"), "");
+      for (Socket socket : sockets) {
+        assertThat(new String(socket.getInputStream().readNBytes(12), ISO_8859_1))
+            .isIn("HTTP/1.1 200", "HTTP/1.1 503");
+      }
+      assertThat(calls.delete("/v1/messages/" + stored.text("id")).body())
+          .contains("\"changed\":2000");
     }
   }
 

@@ -18,6 +18,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +33,13 @@ public final class DeliveryOrders {
 
   /** Maximum number of deliveries in one log record. */
   private static final int PAGE = 1000;
+
+  /** Number of deliveries up to which a message needs no turn. */
+  private static final int SMALL = 4;
+
+  /** Turns for the pages of larger messages: one for each 128 MiB of heap. A page needs 10 MB. */
+  private static final Semaphore TURNS =
+      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() >> 27, 1, 16), true);
 
   private final NodeReplicas replicas;
   private final QueueBrowser browser;
@@ -165,57 +175,98 @@ public final class DeliveryOrders {
    */
   public List<Changed> order(Action action, MessageId id, int seq, String reason)
       throws QueueException {
+    List<Changed> ordered = new ArrayList<>();
+    order(action, id, seq, reason, ordered::add);
+    return ordered;
+  }
+
+  /**
+   * Applies an order like {@link #order(Action, MessageId, int, String)}, but keeps only one page
+   * of deliveries in memory.
+   *
+   * @param results receives the result for each delivery; must not block
+   */
+  public void order(Action action, MessageId id, int seq, String reason, Consumer<Changed> results)
+      throws QueueException {
     if (seq < 0 || !browser.awaitExists(id)) {
-      return List.of();
+      return;
     }
     Shard shard = replicas.shards().get(id.shard());
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);
-    List<Changed> ordered = new ArrayList<>();
-    int next = Math.max(1, seq);
-    List<PageBuilder.Row> page;
-    do {
-      page = rows(group, id, next, seq);
-      ordered.addAll(orderPage(action, id, reason, shard, group, page));
-      next = page.isEmpty() ? next : page.getLast().id().seq() + 1;
-    } while (seq == 0 && page.size() == PAGE);
-    return ordered;
+    PageOrder order =
+        from -> orderPage(action, id, reason, shard, group, rows(group, id, from, seq));
+    if (seq == 0) {
+      orderPages(shard, id, order, results);
+    } else {
+      order.apply(seq).forEach(results);
+    }
+  }
+
+  /** Order for the page of deliveries that begins at a sequence number. */
+  private interface PageOrder {
+    List<Changed> apply(int from) throws QueueException;
+  }
+
+  private void orderPages(Shard shard, MessageId id, PageOrder order, Consumer<Changed> results)
+      throws QueueException {
+    if (shard.delivery(id, SMALL + 1).isEmpty()) {
+      order.apply(1).forEach(results);
+      return;
+    }
+    for (int from = 1; shard.delivery(id, from).isPresent(); from += PAGE) {
+      awaitTurn();
+      try {
+        order.apply(from).forEach(results);
+      } finally {
+        TURNS.release();
+      }
+    }
+  }
+
+  private void awaitTurn() throws QueueException {
+    try {
+      if (!TURNS.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new QueueException(
+            Reason.BUSY, "too many messages with many recipients are being changed; try again");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new QueueException(Reason.STOPPING, "interrupted while an order waited", e);
+    }
   }
 
   /**
    * Changes the time of the first attempt of all deliveries of a message that wait for it.
    *
    * @param reason author of the change, at most 1,000 characters
-   * @return the result for each delivery, by sequence number; {@link Result#OTHER} if the delivery
-   *     is held or was attempted; empty if there is no such message
+   * @param results receives the result for each delivery, {@link Result#OTHER} if it is held or was
+   *     attempted; must not block
    * @throws QueueException if no majority committed the change before the timeout, or a node has an
    *     older version; some of the deliveries may have changed
    */
-  public List<Changed> reschedule(MessageId id, Instant sendAt, String reason)
+  public void reschedule(MessageId id, Instant sendAt, String reason, Consumer<Changed> results)
       throws QueueException {
-    if (!browser.awaitExists(id)) {
-      return List.of();
+    if (browser.awaitExists(id)) {
+      Shard shard = replicas.shards().get(id.shard());
+      orderPages(shard, id, from -> reschedulePage(shard, id, from, sendAt, reason), results);
     }
-    Shard shard = replicas.shards().get(id.shard());
+  }
+
+  private List<Changed> reschedulePage(
+      Shard shard, MessageId id, int from, Instant sendAt, String reason) throws QueueException {
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);
-    List<Changed> results = new ArrayList<>();
-    int next = 1;
-    List<PageBuilder.Row> page;
-    do {
-      RescheduleDeliveries.Builder change =
-          RescheduleDeliveries.newBuilder()
-              .setSendAtMillis(sendAt.toEpochMilli())
-              .setReason(reason);
-      rows(group, id, next, 0).stream()
-          .filter(row -> ShardReader.isReschedulable(row.delivery()))
-          .forEach(row -> change.addDeliveries(ref(id, row.id().seq())));
-      if (change.getDeliveriesCount() > 0) {
-        decide(shard, Record.newBuilder().setReschedule(change).build());
-      }
-      page = rows(group, id, next, 0);
-      page.forEach(
-          row -> results.add(new Changed(listed(row), rescheduled(row, sendAt.toEpochMilli()))));
-      next = page.isEmpty() ? next : page.getLast().id().seq() + 1;
-    } while (page.size() == PAGE);
+    RescheduleDeliveries.Builder change =
+        RescheduleDeliveries.newBuilder().setSendAtMillis(sendAt.toEpochMilli()).setReason(reason);
+    rows(group, id, from, 0).stream()
+        .filter(row -> ShardReader.isReschedulable(row.delivery()))
+        .forEach(row -> change.addDeliveries(ref(id, row.id().seq())));
+    if (change.getDeliveriesCount() > 0) {
+      decide(shard, Record.newBuilder().setReschedule(change).build());
+    }
+    List<Changed> results =
+        rows(group, id, from, 0).stream()
+            .map(row -> new Changed(listed(row), rescheduled(row, sendAt.toEpochMilli())))
+            .toList();
     results.forEach(changed -> log("reschedule", changed, reason));
     return results;
   }

@@ -207,8 +207,9 @@ final class OrderRpcs {
     DeliveryOrders.Action action = action(request.getOrder());
     String description =
         "%s by %s: %s".formatted(pastTense(action), request.getAuthor(), request.getReason());
-    List<DeliveryOrders.Changed> results = orders.order(action, id, request.getSeq(), description);
-    if (results.isEmpty()) {
+    OrderMessageResponse.Builder answer = OrderMessageResponse.newBuilder().setId(id.toString());
+    orders.order(action, id, request.getSeq(), description, changed -> add(answer, changed));
+    if (answer.getDeliveriesCount() == 0) {
       throw error(
           Status.NOT_FOUND,
           "no delivery "
@@ -219,21 +220,21 @@ final class OrderRpcs {
     LOG.info(
         "deliveries changed message={} deliveries={} action=\"{}\"",
         id,
-        results.size(),
+        answer.getObeyed() + answer.getClaimed() + answer.getEnded() + answer.getOther(),
         description);
-    OrderMessageResponse.Builder answer = OrderMessageResponse.newBuilder().setId(id.toString());
-    for (DeliveryOrders.Changed changed : results) {
-      count(answer, changed.result());
-      if (answer.getDeliveriesCount() < LISTED_MAX) {
-        answer.addDeliveries(
-            OrderedDelivery.newBuilder()
-                .setSeq(changed.row().seq())
-                .setRecipient(changed.row().delivery().getAddress())
-                .setResult(result(changed.result()))
-                .setState(DeliveryStateNames.state(changed.row())));
-      }
-    }
     return answer.build();
+  }
+
+  private static void add(OrderMessageResponse.Builder answer, DeliveryOrders.Changed changed) {
+    count(answer, changed.result());
+    if (answer.getDeliveriesCount() < LISTED_MAX) {
+      answer.addDeliveries(
+          OrderedDelivery.newBuilder()
+              .setSeq(changed.row().seq())
+              .setRecipient(changed.row().delivery().getAddress())
+              .setResult(result(changed.result()))
+              .setState(DeliveryStateNames.state(changed.row())));
+    }
   }
 
   private static DeliveryOrders.Action action(MessageOrder order) {

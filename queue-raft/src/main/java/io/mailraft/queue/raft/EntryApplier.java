@@ -83,12 +83,22 @@ final class EntryApplier {
     return new Written(entry, at, results);
   }
 
+  /**
+   * Returns the number of deliveries that a client's record creates or changes. Their rows need far
+   * more heap than the record, which has a few bytes for each.
+   */
+  static int deliveries(Record record) {
+    return record.getStoreMessage().getRecipientsCount()
+        + record.getOrder().getDeliveriesCount()
+        + record.getReschedule().getDeliveriesCount();
+  }
+
   /** Without turns, a node that catches up would hold the rows of a large entry in each shard. */
   private List<ApplyResult> writeInTurn(
       LogEntryProto logged, Entry entry, AppliedPosition at, Store store) {
     int recipients = 0;
     for (Record record : entry.getRecordsList()) {
-      recipients += record.getStoreMessage().getRecipientsCount();
+      recipients += deliveries(record);
     }
     if (recipients < LARGE_RECIPIENTS) {
       return write(logged, entry, at, store);

@@ -46,6 +46,9 @@ final class Proposer implements AutoCloseable {
 
   private static final int LARGE_BYTES = 512 << 10;
 
+  /** Maximum number of deliveries that an entry with more than one record creates or changes. */
+  private static final int ENTRY_DELIVERIES_MAX = 5_000;
+
   /** Longest time that outcomes wait for an entry to join. */
   private static final Duration OUTCOME_WAIT_MAX = Duration.ofMillis(5);
 
@@ -319,10 +322,14 @@ final class Proposer implements AutoCloseable {
 
   private static long move(ArrayDeque<Proposal> from, List<Proposal> to, long size) {
     long sum = size;
+    int deliveries = 0;
     for (Proposal head = from.peek();
         head != null && to.size() < RatisProperties.ENTRY_RECORDS_MAX;
         head = from.peek()) {
-      if (!to.isEmpty() && sum + head.bytes() > RatisProperties.ENTRY_BYTES_MAX) {
+      deliveries += EntryApplier.deliveries(head.record());
+      if (!to.isEmpty()
+          && (sum + head.bytes() > RatisProperties.ENTRY_BYTES_MAX
+              || deliveries > ENTRY_DELIVERIES_MAX)) {
         break;
       }
       sum += head.bytes();

@@ -4,15 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.DropUploads;
+import io.mailraft.api.log.OrderDeliveries;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -140,6 +144,29 @@ class ProposerTest {
     assertThat(log.submitted).as("one entry at a time").isEmpty();
     first.apply(1);
     assertThat(log.next().records()).containsExactly(message("b"), other("c"), message("d"));
+  }
+
+  @Test
+  void i13_small_records_for_many_deliveries_do_not_share_an_entry() throws InterruptedException {
+    List<DeliveryRef> page = Collections.nCopies(1_000, DeliveryRef.getDefaultInstance());
+    Record order =
+        Record.newBuilder().setOrder(OrderDeliveries.newBuilder().addAllDeliveries(page)).build();
+    Record change =
+        Record.newBuilder()
+            .setReschedule(RescheduleDeliveries.newBuilder().addAllDeliveries(page))
+            .build();
+    var _ = proposer.propose(message("a"));
+    Log.Submitted first = log.next();
+    for (int i = 0; i < 4; i++) {
+      var _ = proposer.propose(order);
+      var _ = proposer.propose(change);
+    }
+
+    first.apply(1);
+    Log.Submitted second = log.next();
+    assertThat(second.records().size()).isEqualTo(5);
+    second.apply(2);
+    assertThat(log.next().records().size()).isEqualTo(3);
   }
 
   private static Record chunk(int number) {

@@ -158,11 +158,16 @@ final class EmailEndpoints {
       throw QueueAccess.notFound(id.toString());
     }
     String client = ApiClient.of(exchange, context.trusted()).describe();
-    List<DeliveryOrders.Changed> deliveries =
-        access
-            .orders(exchange)
-            .order(DeliveryOrders.Action.CANCEL, id, 0, "cancelled by " + client);
-    if (deliveries.stream().noneMatch(row -> row.result() == DeliveryOrders.Result.DONE)) {
+    Set<DeliveryOrders.Result> results = EnumSet.noneOf(DeliveryOrders.Result.class);
+    access
+        .orders(exchange)
+        .order(
+            DeliveryOrders.Action.CANCEL,
+            id,
+            0,
+            "cancelled by " + client,
+            row -> results.add(row.result()));
+    if (!results.contains(DeliveryOrders.Result.DONE)) {
       throw new ApiException(
           HttpStatus.CONFLICT,
           "Ended",

@@ -52,9 +52,11 @@ final class MessageOrderEndpoints {
   void cancel(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
     MessageId id = find(exchange);
-    List<Changed> deliveries =
-        access.orders(exchange).order(Action.CANCEL, id, 0, "cancelled by " + client(exchange));
-    respond(exchange, id, deliveries, EnumSet.of(Result.DONE), "cancelled", Optional.empty());
+    Tally tally = new Tally(EnumSet.of(Result.DONE));
+    access
+        .orders(exchange)
+        .order(Action.CANCEL, id, 0, "cancelled by " + client(exchange), tally::add);
+    respond(exchange, id, tally, "cancelled", Optional.empty());
   }
 
   void reschedule(HttpCall exchange) throws IOException, QueueException {
@@ -62,9 +64,11 @@ final class MessageOrderEndpoints {
     RequestPreconditions.json(exchange, context);
     MessageId id = find(exchange);
     Instant sendAt = sendAt(exchange);
-    List<Changed> deliveries =
-        access.orders(exchange).reschedule(id, sendAt, "rescheduled by " + client(exchange));
-    respond(exchange, id, deliveries, EnumSet.of(Result.DONE), "rescheduled", Optional.of(sendAt));
+    Tally tally = new Tally(EnumSet.of(Result.DONE));
+    access
+        .orders(exchange)
+        .reschedule(id, sendAt, "rescheduled by " + client(exchange), tally::add);
+    respond(exchange, id, tally, "rescheduled", Optional.of(sendAt));
   }
 
   void retry(HttpCall exchange) throws IOException, QueueException {
@@ -73,16 +77,40 @@ final class MessageOrderEndpoints {
     if (!access.canRelease(exchange) && hasHeld(access.operable(exchange, id), id)) {
       throw held();
     }
-    List<Changed> deliveries =
-        access.orders(exchange).order(Action.SEND_NOW, id, 0, "sent now by " + client(exchange));
     // A delivery that is being sent already needs no change.
-    respond(
-        exchange,
-        id,
-        deliveries,
-        EnumSet.of(Result.DONE, Result.CLAIMED),
-        "retried",
-        Optional.empty());
+    Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
+    access
+        .orders(exchange)
+        .order(Action.SEND_NOW, id, 0, "sent now by " + client(exchange), tally::add);
+    respond(exchange, id, tally, "retried", Optional.empty());
+  }
+
+  /** Summary of the results of an order. The results themselves can be too many for the heap. */
+  private static final class Tally {
+    private final Set<Result> successful;
+    private long changed;
+    private long unchanged;
+    private boolean anyClaimed;
+    private boolean anyHeld;
+    private boolean anyOpen;
+
+    /**
+     * @param successful results that count as a change
+     */
+    Tally(Set<Result> successful) {
+      this.successful = successful;
+    }
+
+    void add(Changed delivery) {
+      if (successful.contains(delivery.result())) {
+        changed++;
+      } else {
+        unchanged++;
+      }
+      anyClaimed |= delivery.result() == Result.CLAIMED;
+      anyHeld |= isHeld(delivery.row());
+      anyOpen |= ShardReader.isOpen(delivery.row().delivery());
+    }
   }
 
   private String client(HttpCall exchange) throws JsonInputException {
@@ -154,29 +182,22 @@ final class MessageOrderEndpoints {
   /**
    * Sends the response.
    *
-   * @param successful results that count as a change
    * @param verb what the call does, for the error message
    * @throws ApiException if no delivery was changed
    */
   private static void respond(
-      HttpCall exchange,
-      MessageId id,
-      List<Changed> deliveries,
-      Set<Result> successful,
-      String verb,
-      Optional<Instant> sendAt)
+      HttpCall exchange, MessageId id, Tally tally, String verb, Optional<Instant> sendAt)
       throws IOException {
-    long changed = deliveries.stream().filter(row -> successful.contains(row.result())).count();
-    if (changed == 0) {
-      throw conflict(deliveries, verb);
+    if (tally.changed == 0) {
+      throw conflict(tally, verb);
     }
     exchange.json(
         HttpStatus.OK,
         json -> {
           json.writeStartObject();
           json.writeStringField("id", id.toString());
-          json.writeNumberField("changed", changed);
-          json.writeNumberField("unchanged", deliveries.size() - changed);
+          json.writeNumberField("changed", tally.changed);
+          json.writeNumberField("unchanged", tally.unchanged);
           if (sendAt.isPresent()) {
             json.writeStringField("sendAt", sendAt.get().toString());
           }
@@ -184,15 +205,15 @@ final class MessageOrderEndpoints {
         });
   }
 
-  private static ApiException conflict(List<Changed> deliveries, String verb) {
-    if (deliveries.stream().anyMatch(row -> row.result() == Result.CLAIMED)) {
+  private static ApiException conflict(Tally tally, String verb) {
+    if (tally.anyClaimed) {
       return new ApiException(
           HttpStatus.CONFLICT, "Claimed", "the message is being sent and cannot be " + verb);
     }
-    if (deliveries.stream().anyMatch(row -> isHeld(row.row()))) {
+    if (tally.anyHeld) {
       return held();
     }
-    if (deliveries.stream().anyMatch(row -> ShardReader.isOpen(row.row().delivery()))) {
+    if (tally.anyOpen) {
       return new ApiException(
           HttpStatus.CONFLICT,
           "Attempted",
