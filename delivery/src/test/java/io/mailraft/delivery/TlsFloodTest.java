@@ -133,11 +133,11 @@ final class TlsFloodTest {
   @Test
   void i13_a_host_with_very_many_certificates_gets_no_tls_session() throws Exception {
     SmtpSink.Options options =
-        SmtpSink.Options.of(received::add).withTls(authority.issueThrough(8, 1, 0, MX).context());
+        SmtpSink.Options.of(received::add).withTls(authority.issueThrough(40, 1, 0, MX).context());
     try (SmtpSink sink = SmtpSink.start(options);
         Rig rig = rig(sink.port())) {
       assertThat(rig.deliver(rig.message("rcpt@to.example")).getFirst().reply())
-          .contains("more than 9 certificates");
+          .contains("certificate chain length");
     }
   }
 }

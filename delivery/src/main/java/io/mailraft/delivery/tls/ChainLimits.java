@@ -22,11 +22,15 @@ import javax.security.auth.x500.X500Principal;
  */
 public final class ChainLimits extends X509ExtendedTrustManager {
   /**
-   * BoringSSL shows a trust manager only the first 10 certificates. There can be thousands more,
-   * and the session keeps objects for each of them.
+   * By default, BoringSSL shows a trust manager only the first 10 certificates. There can be
+   * thousands more, and the session keeps objects for each of them.
    */
-  private static final int CERTIFICATES_MAX = 9;
+  private static final int SENT_MAX = 9;
 
+  /** The same for SMTP, where some hosts send needless certificates. See {@link TlsContexts}. */
+  static final int SMTP_SENT_MAX = 32;
+
+  private static final int CHECKED_MAX = 10;
   private static final int SAME_SUBJECT_MAX = 2;
   private static final int EXPONENT_BITS_MAX = 33;
   private static final int POLICIES_MAX = 100;
@@ -41,10 +45,16 @@ public final class ChainLimits extends X509ExtendedTrustManager {
   private static final int LONG_FORM = 0x80;
 
   private final X509ExtendedTrustManager manager;
+  private final int sentMax;
 
   /** Creates a trust manager for the hosts that these authorities sign. */
   public ChainLimits(TrustManagerFactory authorities) {
+    this(authorities, SENT_MAX);
+  }
+
+  ChainLimits(TrustManagerFactory authorities, int sentMax) {
     this.manager = manager(authorities);
+    this.sentMax = sentMax;
   }
 
   /** Returns the trust manager of a factory, without limits. */
@@ -58,21 +68,20 @@ public final class ChainLimits extends X509ExtendedTrustManager {
   }
 
   /** Checks the limit that applies even if nobody checks the certificates. */
-  static void checkLength(X509Certificate[] sent) throws CertificateException {
-    if (sent.length > CERTIFICATES_MAX) {
-      throw new CertificateException(
-          "the host sent more than " + CERTIFICATES_MAX + " certificates");
+  static void checkLength(X509Certificate[] sent, int sentMax) throws CertificateException {
+    if (sent.length > sentMax) {
+      throw new CertificateException("the host sent more than " + sentMax + " certificates");
     }
   }
 
   /**
-   * Returns the different certificates of a chain.
+   * Returns the first different certificates of a chain.
    *
    * @throws CertificateException if they exceed a limit
    */
   static X509Certificate[] limited(X509Certificate[] sent) throws CertificateException {
-    checkLength(sent);
-    X509Certificate[] chain = Arrays.stream(sent).distinct().toArray(X509Certificate[]::new);
+    X509Certificate[] chain =
+        Arrays.stream(sent).distinct().limit(CHECKED_MAX).toArray(X509Certificate[]::new);
     Map<X500Principal, Integer> subjects = new HashMap<>();
     long policyTree = 1;
     long bytes = 0;
@@ -143,12 +152,14 @@ public final class ChainLimits extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
+    checkLength(chain, sentMax);
     manager.checkServerTrusted(limited(chain), authType, engine);
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
+    checkLength(chain, sentMax);
     manager.checkServerTrusted(limited(chain), authType, socket);
   }
 

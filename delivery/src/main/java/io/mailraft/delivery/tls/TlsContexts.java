@@ -3,6 +3,7 @@ package io.mailraft.delivery.tls;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -23,6 +24,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * which is not used any more after the records have changed. Thread-safe.
  */
 public final class TlsContexts {
+  /** {@code SSL_CVERIFY_REQUIRED} of Netty: the handshake fails if the trust manager refuses. */
+  private static final int VERIFY_REQUIRED = 2;
+
   /** Limit of the contexts for TLSA records by their approximate size; about 500 usual ones. */
   private static final int TLSA_BYTES_MAX = 16 << 20;
 
@@ -65,7 +69,8 @@ public final class TlsContexts {
             SESSIONS_MAX);
     this.byAuthority =
         build(
-            SslContextBuilder.forClient().trustManager(new ChainLimits(authorities)),
+            SslContextBuilder.forClient()
+                .trustManager(new ChainLimits(authorities, ChainLimits.SMTP_SENT_MAX)),
             WITH_NAMES,
             SESSIONS_MAX);
   }
@@ -97,13 +102,19 @@ public final class TlsContexts {
    */
   public SslHandler newHandler(
       CertificateCheck check, ByteBufAllocator allocator, String hostName, int port) {
-    return switch (check) {
-      case CertificateCheck.None _ -> unchecked.newHandler(allocator, hostName, port);
-      case CertificateCheck.ByAuthority(String name) ->
-          byAuthority.newHandler(allocator, name, port);
-      case CertificateCheck.ByTlsa tlsa ->
-          byTlsa.get(tlsa).newHandler(allocator, tlsa.name(), port);
-    };
+    SslHandler handler =
+        switch (check) {
+          case CertificateCheck.None _ -> unchecked.newHandler(allocator, hostName, port);
+          case CertificateCheck.ByAuthority(String name) ->
+              byAuthority.newHandler(allocator, name, port);
+          case CertificateCheck.ByTlsa tlsa ->
+              byTlsa.get(tlsa).newHandler(allocator, tlsa.name(), port);
+        };
+    if (handler.engine() instanceof ReferenceCountedOpenSslEngine engine) {
+      // The trust manager sees one certificate more than it allows.
+      engine.setVerify(VERIFY_REQUIRED, ChainLimits.SMTP_SENT_MAX + 1);
+    }
+    return handler;
   }
 
   /** Trust manager of opportunistic TLS, which does not authenticate the host (RFC 7435). */
@@ -111,19 +122,19 @@ public final class TlsContexts {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
-      ChainLimits.checkLength(chain);
+      ChainLimits.checkLength(chain, ChainLimits.SMTP_SENT_MAX);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
         throws CertificateException {
-      ChainLimits.checkLength(chain);
+      ChainLimits.checkLength(chain, ChainLimits.SMTP_SENT_MAX);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType)
         throws CertificateException {
-      ChainLimits.checkLength(chain);
+      ChainLimits.checkLength(chain, ChainLimits.SMTP_SENT_MAX);
     }
 
     @Override

@@ -39,7 +39,7 @@ final class TlsaTrustManager extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] sent, String authType, SSLEngine engine)
       throws CertificateException {
-    ChainLimits.checkLength(sent);
+    ChainLimits.checkLength(sent, ChainLimits.SMTP_SENT_MAX);
     if (matches(TlsaData.HOST_CERTIFICATE, sent[0])) {
       return;
     }

@@ -518,4 +518,15 @@ class WebhookSenderTest {
           .contains("more than 2 certificates for one subject");
     }
   }
+
+  @Test
+  void i13_an_endpoint_with_very_many_certificates_is_refused() throws Exception {
+    TestAuthority.Server server =
+        TestAuthority.create("unknown").issueThrough(40, 1, 0, "inside.example");
+    try (WebhookReceiver hostile = new WebhookReceiver(server.context())) {
+      URI url = URI.create("https://inside.example:" + hostile.url("/").getPort() + "/");
+      WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());
+      assertThat(client.send(endpoint(url), sample).failure()).contains("more than 9 certificates");
+    }
+  }
 }
