@@ -4,6 +4,7 @@ import io.mailraft.node.auth.ClientConnection;
 import io.mailraft.node.auth.ClientNetwork;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -74,9 +75,11 @@ public final class ConnectionShedder implements AutoCloseable {
   }
 
   /** Closes connections if necessary, and returns the time until the next check. */
-  private Duration check() {
+  Duration check() {
     if (used() >= FULL) {
-      System.gc();
+      if (!collectGarbage()) {
+        return FUTILE_PAUSE;
+      }
       double live = used();
       if (live >= SHORT) {
         List<ClientConnection> open = connections.get();
@@ -90,6 +93,13 @@ public final class ConnectionShedder implements AutoCloseable {
     return Duration.ofMillis(
         Math.clamp(
             freeBytes / ALLOCATED_BYTES_PER_MILLI, INTERVAL_MILLIS_MIN, INTERVAL_MILLIS_MAX));
+  }
+
+  /** Returns false if the JVM ignores the request, so that the size of the live data is unknown. */
+  private static boolean collectGarbage() {
+    WeakReference<Object> garbage = new WeakReference<>(new Object());
+    System.gc();
+    return garbage.refersTo(null);
   }
 
   /** Returns the used part of the largest possible heap, including garbage, from 0 to 1. */
