@@ -446,7 +446,7 @@ final class Node implements AutoCloseable {
       smtp.add(
           new SmtpListener(
               listener,
-              new ReportSubmission(metered, processor, () -> queue().isDiskLow()),
+              new ReportSubmission(metered, processor),
               submission -> router().route(submission),
               new ReportRecipients(
                   this::reportSettings, returnPaths, forwardedSenders, listener.postmaster()),

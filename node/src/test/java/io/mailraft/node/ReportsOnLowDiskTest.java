@@ -29,6 +29,13 @@ class ReportsOnLowDiskTest {
           .isEqualTo(250);
       assertThat(node.send(Port.REPORTS, "", "", "postmaster@bounces.example.com", header).code())
           .isEqualTo(452);
+
+      String returnPath = node.arrivedAt("b@example.org").mailFrom();
+      String large = header + "\r\n\r\n" + "Much text\r\n".repeat(20_000);
+      assertThat(node.send(Port.REPORTS, "", "", returnPath, large).code()).isEqualTo(452);
+      assertThat(node.send(Port.REPORTS, "", "", returnPath, header).code())
+          .as("small mail about a known delivery")
+          .isEqualTo(250);
     }
   }
 }

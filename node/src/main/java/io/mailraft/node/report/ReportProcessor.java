@@ -93,6 +93,7 @@ public final class ReportProcessor {
   MessageId process(String recipient, byte[] beginning, Envelope envelope, Upload upload)
       throws QueueException {
     if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
+      requireDiskSpace();
       if (!forwardedLimiter.admit(
           UUID.nameUUIDFromBytes(
               AsciiCase.lower(original.address()).getBytes(StandardCharsets.UTF_8)))) {
@@ -123,6 +124,7 @@ public final class ReportProcessor {
             ? Optional.empty()
             : path.flatMap(this::subject);
     if (subject.isEmpty()) {
+      requireDiskSpace();
       if (!postmasterLimiter.admit(InetAddress.ofLiteral(envelope.getOrigin()))) {
         throw new QueueException(
             Reason.BUSY, "too much mail without a known delivery from " + envelope.getOrigin());
@@ -150,6 +152,16 @@ public final class ReportProcessor {
     recorder.record(subject.get().message(), subject.get().delivery(), recipient, read);
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
     return next.isPresent() ? forward(next.get(), envelope, upload) : subject.get().message().id();
+  }
+
+  /**
+   * Keeps the last disk space for the mail of known clients. Does not apply to small reports about
+   * known deliveries, because bounces and complaints must not wait.
+   */
+  void requireDiskSpace() throws QueueException {
+    if (queue.get().isDiskLow()) {
+      throw new QueueException(Reason.DISK_FULL, "too little disk space for reports");
+    }
   }
 
   private Optional<Subject> subject(ReturnPath path) {

@@ -6,7 +6,6 @@ import io.mailraft.config.NotificationSettings;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.MessageSubmission;
 import io.mailraft.queue.QueueException;
-import io.mailraft.queue.QueueException.Reason;
 import io.mailraft.queue.RequestKey;
 import io.mailraft.queue.Upload;
 import io.mailraft.queue.grants.QuotaReservation;
@@ -15,7 +14,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 
 /**
  * Destination of the mail that the listener for reports accepts.
@@ -30,14 +28,8 @@ public final class ReportSubmission implements MessageSubmission {
 
   private final MessageSubmission queue;
   private final ReportProcessor processor;
-  private final BooleanSupplier isDiskLow;
 
-  /**
-   * @param isDiskLow whether the remaining disk space is kept for the mail of known clients
-   */
-  public ReportSubmission(
-      MessageSubmission queue, ReportProcessor processor, BooleanSupplier isDiskLow) {
-    this.isDiskLow = isDiskLow;
+  public ReportSubmission(MessageSubmission queue, ReportProcessor processor) {
     this.queue = queue;
     this.processor = processor;
   }
@@ -93,8 +85,8 @@ public final class ReportSubmission implements MessageSubmission {
 
     @Override
     public void write(ByteBuffer bytes) throws QueueException {
-      if (isDiskLow.getAsBoolean()) {
-        throw new QueueException(Reason.DISK_FULL, "too little disk space for reports");
+      if (bytes.remaining() > BEGINNING_BYTES_MAX - length) {
+        processor.requireDiskSpace();
       }
       int kept = Math.min(bytes.remaining(), BEGINNING_BYTES_MAX - length);
       if (length + kept > beginning.length) {
