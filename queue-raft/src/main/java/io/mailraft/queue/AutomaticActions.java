@@ -45,8 +45,8 @@ public final class AutomaticActions implements AutoCloseable {
   /** Maximum number of actions in force. */
   static final int ACTIONS_MAX = 5000;
 
-  /** Maximum number of reports that wait for the thread. Further ones are dropped. */
-  private static final int REPORTS_MAX = 1000;
+  /** Size of the reports that wait for the thread from which further ones are dropped. */
+  private static final int WAITING_BYTES_MAX = 1 << 20;
 
   private static final int REPLY_CHARS_MAX = 500;
   private static final String AUTHOR = "mailraft";
@@ -57,8 +57,8 @@ public final class AutomaticActions implements AutoCloseable {
   private final Events events;
   private final InstantSource clock;
   private final RefusalReporter reporter = new RefusalReporter();
-  private final RefusalWindows windows = new RefusalWindows();
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final RefusalWindows windows = new RefusalWindows(Runtime.getRuntime().maxMemory());
+  private final AtomicInteger waitingBytes = new AtomicInteger();
   private final AtomicBoolean tidying = new AtomicBoolean();
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("automatic-actions").factory());
@@ -147,11 +147,11 @@ public final class AutomaticActions implements AutoCloseable {
 
   /** Handles the report of a node. Has no effect if this node does not lead the control group. */
   void onReport(RefusalReport report) {
-    if (entries.leading() && waiting.get() < REPORTS_MAX) {
-      waiting.incrementAndGet();
+    if (entries.leading() && waitingBytes.get() < WAITING_BYTES_MAX) {
+      waitingBytes.addAndGet(report.getSerializedSize());
       run(
           () -> {
-            waiting.decrementAndGet();
+            waitingBytes.addAndGet(-report.getSerializedSize());
             for (RefusalCount count : report.getCountsList()) {
               Optional<RefusalWindows.Reached> reached =
                   windows.add(report.getNode(), count, System.nanoTime());

@@ -17,7 +17,10 @@ import java.util.SequencedMap;
  */
 final class RefusalWindows {
   /** Maximum number of receivers; the one without refusals for the longest time is dropped. */
-  private static final int WINDOWS_MAX = 20_000;
+  private final int windowsMax;
+
+  /** Heap of the node for each receiver: 32 times its window and its share of the mailboxes. */
+  private static final int HEAP_PER_WINDOW = 48 << 10;
 
   /** Parts into which the time of a rule is divided. */
   private static final int PARTS = 20;
@@ -34,14 +37,17 @@ final class RefusalWindows {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<RefusalCount, Window> eldest) {
-          return size() > WINDOWS_MAX;
+          return size() > windowsMax;
         }
       };
 
-  /** Maximum number of remembered mailboxes; the one that was counted first is dropped. */
-  private static final int MAILBOXES_MAX = 100_000;
+  /** Remembered mailboxes for each possible receiver; the one that was counted first is dropped. */
+  private static final int MAILBOXES_PER_WINDOW = 5;
 
-  private record Mailbox(Window window, long hash) {}
+  /** Has the number of its window, because a reference would keep a dropped one in memory. */
+  private record Mailbox(long window, long hash) {}
+
+  private long lastWindow;
 
   /** Time at which each mailbox was counted. */
   private final SequencedMap<Mailbox, Long> counted = new LinkedHashMap<>();
@@ -54,7 +60,8 @@ final class RefusalWindows {
   /** Mail of one node to the receiver, per minute. */
   private record Traffic(int sent, int accepted) {}
 
-  private static final class Window {
+  private final class Window {
+    private final long number = ++lastWindow;
     private final ArrayDeque<Part> parts = new ArrayDeque<>();
     private final Map<Integer, Traffic> traffic = new HashMap<>();
     private long refusals;
@@ -67,6 +74,13 @@ final class RefusalWindows {
    * @param count the last report, with the refusals and the traffic of all nodes
    */
   record Reached(RefusalCount count) {}
+
+  /**
+   * @param heapBytes size of the heap, of which the counts use at most 1/32
+   */
+  RefusalWindows(long heapBytes) {
+    this.windowsMax = Math.clamp(heapBytes / HEAP_PER_WINDOW, 1, 20_000);
+  }
 
   /**
    * Adds refusals.
@@ -86,7 +100,7 @@ final class RefusalWindows {
     }
     int refusals = count.getRefusals();
     for (long hash : count.getMailboxesList()) {
-      refusals += isNew(new Mailbox(window, hash), withinNanos, nowNanos) ? 1 : 0;
+      refusals += isNew(new Mailbox(window.number, hash), withinNanos, nowNanos) ? 1 : 0;
     }
     Part last = window.parts.peekLast();
     if (last != null && nowNanos - last.startNanos() < withinNanos / PARTS) {
@@ -121,7 +135,7 @@ final class RefusalWindows {
       return false;
     }
     counted.putLast(mailbox, nowNanos);
-    if (counted.size() > MAILBOXES_MAX) {
+    if (counted.size() > MAILBOXES_PER_WINDOW * windowsMax) {
       counted.pollFirstEntry();
     }
     return true;

@@ -58,7 +58,7 @@ record ShardFactory(
             () -> settings.queue().timeline().maxBytes() / number.getAsInt(),
             () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
             () -> unread.apply(shard),
-            () -> Runtime.getRuntime().maxMemory() / 4 / number.getAsInt()),
+            () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt()),
         clock,
         control,
         traffic);

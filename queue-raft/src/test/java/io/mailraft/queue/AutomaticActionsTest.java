@@ -46,7 +46,7 @@ class AutomaticActionsTest {
 
   @Test
   void refusals_of_all_nodes_count_together_within_the_time_of_the_rule() {
-    RefusalWindows windows = new RefusalWindows();
+    RefusalWindows windows = new RefusalWindows(256 << 20);
     assertThat(windows.add(1, count(10, 6, 40, 30), 0)).isEmpty();
     assertThat(windows.add(2, count(10, 3, 50, 40), 10 * SECOND)).isEmpty();
     // The first six are too old by now.
@@ -63,7 +63,7 @@ class AutomaticActionsTest {
 
   @Test
   void one_mailbox_counts_once_within_the_time_of_the_rule_on_whichever_node_it_is_refused() {
-    RefusalWindows windows = new RefusalWindows();
+    RefusalWindows windows = new RefusalWindows(256 << 20);
     RefusalCount same = count(3, 0, 1, 0).toBuilder().addMailboxes(7).addMailboxes(7).build();
     for (int node = 1; node <= 5; node++) {
       assertThat(windows.add(node, same, node * SECOND)).isEmpty();
@@ -73,8 +73,20 @@ class AutomaticActionsTest {
   }
 
   @Test
+  void i13_receivers_that_do_not_fit_into_the_heap_replace_the_oldest() {
+    RefusalWindows windows = new RefusalWindows(256 << 20);
+    RefusalCount one = count(2, 1, 1, 0);
+    assertThat(windows.add(1, one, 0)).isEmpty();
+    for (int i = 0; i < 6_000; i++) {
+      assertThat(windows.add(1, one.toBuilder().setSite(i + ".example").build(), 0)).isEmpty();
+    }
+    assertThat(windows.add(1, one, SECOND)).isEmpty();
+    assertThat(windows.add(1, one.toBuilder().setSite("5999.example").build(), 0)).isPresent();
+  }
+
+  @Test
   void the_rate_is_not_reduced_while_nearly_all_mail_is_accepted() {
-    RefusalWindows windows = new RefusalWindows();
+    RefusalWindows windows = new RefusalWindows(256 << 20);
     assertThat(windows.add(1, count(10, 99, 1000, 901), 0)).isEmpty();
     assertThat(windows.add(1, count(10, 1, 1000, 900), SECOND)).isPresent();
   }

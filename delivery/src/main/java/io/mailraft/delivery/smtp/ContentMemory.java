@@ -19,11 +19,14 @@ final class ContentMemory {
   /** Four chunks: one is sent, one waits, and two were read ahead. */
   private static final int TRANSACTION_BYTES_MAX = 1 << 20;
 
-  private static final int HEAP_DIVISOR = 4;
+  private static final int HEAP_DIVISOR = 8;
+
+  /** Minimum on a small heap, so that large messages still use many connections. */
+  private static final long BYTES_MIN = 24L << 20;
 
   /** The limit of this process. */
   static final ContentMemory SHARED =
-      new ContentMemory(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+      new ContentMemory(Math.max(BYTES_MIN, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR));
 
   /** The connections of the node limit the size. */
   private final SequencedSet<Reservation> waiting = new LinkedHashSet<>();
