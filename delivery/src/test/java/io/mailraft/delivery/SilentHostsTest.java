@@ -2,6 +2,7 @@ package io.mailraft.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -9,6 +10,7 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.TestCertificate;
 import io.mailraft.testkit.cluster.Await;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -17,6 +19,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -190,6 +194,41 @@ class SilentHostsTest {
       assertThat(silent.connections()).isBetween(1L, 2L);
       rig.engine.close();
       rig.outcomes.clear();
+    }
+  }
+
+  @Test
+  void i13_many_hosts_of_one_preference_with_silent_name_servers_do_not_use_up_the_sockets()
+      throws Exception {
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        Rig rig = Rig.byMx(25, dns.port()).connections(400).start()) {
+      UnixOperatingSystemMXBean system =
+          (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+      long before = system.getOpenFileDescriptorCount();
+      AtomicLong most = new AtomicLong();
+      for (int i = 0; i < 60; i++) {
+        String domain = "d" + i + ".example";
+        for (int host = 0; host < 20; host++) {
+          dns.mx(domain, 10, host + "." + domain).silent(host + "." + domain);
+        }
+        rig.engine.offer(rig.message("rcpt@" + domain));
+      }
+      Await.until(
+          Duration.ofSeconds(60),
+          "each domain has begun to look up its hosts",
+          () -> {
+            boolean begun =
+                IntStream.range(0, 60)
+                    .allMatch(
+                        i ->
+                            IntStream.range(0, 20)
+                                .anyMatch(host -> dns.queries(host + ".d" + i + ".example") > 0));
+            most.accumulateAndGet(system.getOpenFileDescriptorCount() - before, Math::max);
+            return begun;
+          });
+      rig.engine.close();
+      rig.outcomes.clear();
+      assertThat(most.get()).isLessThan(1000);
     }
   }
 }

@@ -14,11 +14,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -64,10 +64,13 @@ public final class DnsResolver {
   private static final int ANSWER_BYTES = 300;
   private static final int RECORD_BYTES = 250;
 
-  /** Each string of a TXT record is an array, and a record can have 65,000 empty ones. */
+  /** Each string of a TXT record is an array, also an empty one. */
   private static final int STRING_BYTES = 32;
 
   private static final int ROUNDS_MAX = 2;
+
+  /** Limit of the optional lookups in progress. Each of them needs a socket. */
+  private static final int OPTIONAL_LOOKUPS_MAX = 500;
 
   /** Result of a lookup. */
   public sealed interface Answer {
@@ -102,6 +105,7 @@ public final class DnsResolver {
   private final Executor executor;
   private final HostsFileParser hostsFile = new HostsFileParser();
   private final AsyncCache<Question, Answer> answers;
+  private final Semaphore optionalLookups = new Semaphore(OPTIONAL_LOOKUPS_MAX);
   private final boolean validates;
   private final boolean trusted;
   private final String servers;
@@ -232,9 +236,17 @@ public final class DnsResolver {
         question, () -> answers.get(question, (q, _) -> query(q).toCompletableFuture()));
   }
 
-  /** Returns the answer that {@link #lookup} would return at once. Sends no query. */
-  public Optional<Answer> cached(String name, int type) {
-    return Optional.ofNullable(answers.synchronous().getIfPresent(new Question(name, type, false)));
+  /**
+   * Looks up records for a caller that may continue without the answer, so that no other limit
+   * counts the lookup. If too many are in progress, only the cache is used.
+   */
+  public CompletableFuture<Answer> lookupOptional(String name, int type) {
+    if (!optionalLookups.tryAcquire()) {
+      Answer cached = answers.synchronous().getIfPresent(new Question(name, type, false));
+      return CompletableFuture.completedFuture(
+          cached == null ? new Answer.Failed("too many lookups") : cached);
+    }
+    return lookup(name, type).whenComplete((answer, thrown) -> optionalLookups.release());
   }
 
   /**

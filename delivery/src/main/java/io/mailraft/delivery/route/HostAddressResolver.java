@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.xbill.DNS.Type;
@@ -72,6 +73,24 @@ public final class HostAddressResolver {
    */
   public CompletableFuture<Result> find(
       Route.Host host, Route.ToSite site, Source source, ZonePool.Ipv6 ipv6) {
+    return find(host, site, source, ipv6, site.fixed() ? dns::lookupWithHostsFile : dns::lookup);
+  }
+
+  /**
+   * Finds the addresses of an MX host with {@linkplain DnsResolver#lookupOptional optional}
+   * lookups.
+   */
+  public CompletableFuture<Result> findOptional(
+      Route.Host host, Route.ToSite site, Source source, ZonePool.Ipv6 ipv6) {
+    return find(host, site, source, ipv6, dns::lookupOptional);
+  }
+
+  private CompletableFuture<Result> find(
+      Route.Host host,
+      Route.ToSite site,
+      Source source,
+      ZonePool.Ipv6 ipv6,
+      BiFunction<String, Integer, CompletableFuture<DnsResolver.Answer>> lookup) {
     boolean fixed = site.fixed();
     Predicate<InetAddress> reaches =
         address ->
@@ -90,8 +109,8 @@ public final class HostAddressResolver {
               reaches,
               List.of(InetAddress.ofLiteral("127.0.0.1"), InetAddress.ofLiteral("::1"))));
     }
-    CompletableFuture<DnsResolver.Answer> six = lookup(host, fixed, Type.AAAA);
-    CompletableFuture<DnsResolver.Answer> four = lookup(host, fixed, Type.A);
+    CompletableFuture<DnsResolver.Answer> six = lookup.apply(host.name(), Type.AAAA);
+    CompletableFuture<DnsResolver.Answer> four = lookup.apply(host.name(), Type.A);
     return six.thenCombine(
         four,
         (aaaa, a) -> {
@@ -106,10 +125,6 @@ public final class HostAddressResolver {
               ? unusable(451, "4.4.4", "Host " + host.name() + " has no address")
               : unusable(550, "5.4.4", "Host " + host.name() + " has no address");
         });
-  }
-
-  private CompletableFuture<DnsResolver.Answer> lookup(Route.Host host, boolean fixed, int type) {
-    return fixed ? dns.lookupWithHostsFile(host.name(), type) : dns.lookup(host.name(), type);
   }
 
   /** Returns the name at the end of the host's aliases. */

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -47,13 +46,9 @@ public final class MxResolver {
   private static final int HOSTS_MAX = 20;
   private static final int HOSTS_MILLIS_MAX = 1000;
 
-  /** Limit of the lookups that {@link #hasDane} has in progress. Each of them needs a socket. */
-  private static final int HOST_LOOKUPS_MAX = 500;
-
   private static final String IPV6_TAG = "IPv6:";
 
   private final DnsResolver dns;
-  private final Semaphore hostLookups = new Semaphore(HOST_LOOKUPS_MAX);
   private final String helo;
   private final Function<String, CompletableFuture<Optional<StsPolicy>>> stsPolicies;
   private final DomainCertificates domainCertificates;
@@ -134,7 +129,8 @@ public final class MxResolver {
                                     allowed(site, sts),
                                     true,
                                     dane ? site.tls().names() : Set.of())))
-                    : CompletableFuture.completedFuture(route));
+                    // Without the wait, no window would limit the lookups of policies.
+                    : policy.thenApply(_ -> route));
   }
 
   private static Route withTls(Route.ToSite site, DomainTls tls) {
@@ -165,20 +161,13 @@ public final class MxResolver {
     }
     List<CompletableFuture<DnsResolver.Answer>> lookups =
         site.hosts().stream()
-            .flatMap(host -> Stream.of(Type.A, Type.AAAA).map(type -> lookupHost(host, type)))
+            .flatMap(
+                host ->
+                    Stream.of(Type.A, Type.AAAA).map(type -> dns.lookupOptional(host.name(), type)))
             .toList();
     return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
         .thenApply(none -> lookups.stream().anyMatch(lookup -> mayBeSigned(lookup.join())))
         .completeOnTimeout(true, HOSTS_MILLIS_MAX, TimeUnit.MILLISECONDS);
-  }
-
-  /** Looks up addresses. If too many lookups are in progress, only the cache is used. */
-  private CompletableFuture<DnsResolver.Answer> lookupHost(Route.Host host, int type) {
-    if (!hostLookups.tryAcquire()) {
-      return CompletableFuture.completedFuture(
-          dns.cached(host.name(), type).orElse(new DnsResolver.Answer.Failed("too many lookups")));
-    }
-    return dns.lookup(host.name(), type).whenComplete((answer, thrown) -> hostLookups.release());
   }
 
   private static boolean mayBeSigned(DnsResolver.Answer answer) {

@@ -386,7 +386,12 @@ public final class ConnectionAttempt implements HostExchange {
     List<CompletableFuture<HostAddressResolver.Result>> lookups =
         hosts.stream()
             .filter(host -> host.preference() == preference)
-            .map(this::addresses)
+            .map(
+                host ->
+                    context
+                        .resolver()
+                        .findOptional(host, site, source, ipv6)
+                        .exceptionally(e -> lookupFailed(host, e)))
             .toList();
     var _ =
         CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))

@@ -321,6 +321,11 @@ public final class SmtpTransaction<R extends Recipient>
       connection.protocolError("sent an unexpected reply");
       return;
     }
+    if (!connection.channel().isWritable()) {
+      // The commands of all transactions of the connection would stay in memory (I13).
+      connection.protocolError("answered commands that it has not read");
+      return;
+    }
     if (!probe) {
       feed.start();
     }

@@ -2,6 +2,7 @@ package io.mailraft.delivery.tls;
 
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.DSAPublicKey;
@@ -9,6 +10,7 @@ import java.security.interfaces.RSAPublicKey;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -55,6 +57,17 @@ public final class ChainLimits extends X509ExtendedTrustManager {
   ChainLimits(TrustManagerFactory authorities, int sentMax) {
     this.manager = manager(authorities);
     this.sentMax = sentMax;
+  }
+
+  /** Returns a context of the JDK for clients that trust these authorities, within the limits. */
+  public static SSLContext context(TrustManagerFactory authorities) {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[] {new ChainLimits(authorities)}, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("no TLS", e);
+    }
   }
 
   /** Returns the trust manager of a factory, without limits. */

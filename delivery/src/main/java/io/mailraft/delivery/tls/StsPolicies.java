@@ -79,7 +79,7 @@ public final class StsPolicies implements AutoCloseable {
             .buildAsync((domain, _) -> find(domain));
   }
 
-  /** Returns the approximate heap use. A policy of 64 KiB can have thousands of short patterns. */
+  /** Returns the approximate heap use. */
   private static int heapBytes(Optional<StsPolicy> policy) {
     return DOMAIN_BYTES
         + policy.stream()
@@ -108,7 +108,9 @@ public final class StsPolicies implements AutoCloseable {
 
   private CompletableFuture<Optional<StsPolicy>> find(String domain) {
     return dns.lookup("_mta-sts." + domain, Type.TXT)
-        .thenApplyAsync(answer -> current(domain, id(answer)), executor);
+        // A stage of its own, so that the answer is not kept while the policy host is silent.
+        .thenApply(StsPolicies::id)
+        .thenApplyAsync(id -> current(domain, id), executor);
   }
 
   /** Returns the id of the domain's TXT record. Several such records count as none. */

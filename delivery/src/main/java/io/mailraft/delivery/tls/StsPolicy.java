@@ -23,6 +23,11 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
   private static final TextForm SECONDS = TextForm.digits(10);
   private static final long MAX_AGE_SECONDS_MAX = 31_557_600;
 
+  /** Thousands of domains can keep their policies in the heap while their other lookups wait. */
+  private static final int PATTERNS_MAX = 100;
+
+  private static final int PATTERN_CHARS_MAX = 4 << 10;
+
   /** What happens if a host does not satisfy the policy. */
   public enum Mode {
     /** Mail is not sent to the host. */
@@ -74,6 +79,11 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
     }
     if (hosts.isEmpty() && mode != Mode.NONE) {
       throw new IllegalArgumentException("no mx");
+    }
+    if (hosts.size() > PATTERNS_MAX
+        || hosts.stream().mapToInt(String::length).sum() > PATTERN_CHARS_MAX) {
+      throw new IllegalArgumentException(
+          "mx has more than " + PATTERNS_MAX + " names or " + PATTERN_CHARS_MAX + " characters");
     }
     return new StsPolicy(
         mode, Duration.ofSeconds(Math.min(MAX_AGE_SECONDS_MAX, Long.parseLong(seconds))), hosts);

@@ -12,7 +12,6 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +30,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.xbill.DNS.Type;
 
@@ -81,14 +79,9 @@ final class StsPolicyFetcher implements AutoCloseable {
     this.dns = dns;
     this.check = check;
     this.port = port;
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {new ChainLimits(authorities)}, null);
-      context.getClientSessionContext().setSessionCacheSize(SESSIONS_MAX);
-      this.sockets = context.getSocketFactory();
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("no TLS", e);
-    }
+    SSLContext context = ChainLimits.context(authorities);
+    context.getClientSessionContext().setSessionCacheSize(SESSIONS_MAX);
+    this.sockets = context.getSocketFactory();
   }
 
   /**

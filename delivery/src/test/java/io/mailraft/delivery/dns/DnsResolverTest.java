@@ -8,6 +8,7 @@ import io.mailraft.testkit.FakeDnsServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -137,22 +138,10 @@ final class DnsResolverTest {
   @Test
   void i13_each_string_of_a_text_record_counts_towards_the_limit_of_the_cache() throws Exception {
     try (FakeDnsServer server = FakeDnsServer.start()) {
-      List<String> strings = Collections.nCopies(60_000, "");
-      DnsResolver resolver = resolver(server);
-      for (int i = 0; i < 40; i++) {
-        String name = i + ".example.com";
-        server.txt(name, strings);
-        assertThat(resolver.lookup(name, Type.TXT).join())
-            .isInstanceOf(DnsResolver.Answer.Found.class);
-        server.forget(name);
-      }
-      assertThat(
-              IntStream.range(0, 40)
-                  .mapToObj(i -> resolver.lookup(i + ".example.com", Type.TXT).join())
-                  .filter(DnsResolver.Answer.Found.class::isInstance)
-                  .count())
-          .as("answers that need 1.2 MB of heap in a cache of 32 MiB")
-          .isBetween(1L, 27L);
+      server.txt("example.com", Collections.nCopies(LimitingResolver.STRINGS_MAX, ""));
+      assertThat(DnsResolver.heapBytes(resolver(server).lookup("example.com", Type.TXT).join()))
+          .as("an empty array and its reference need 20 bytes")
+          .isGreaterThan(20 * LimitingResolver.STRINGS_MAX);
     }
   }
 
@@ -176,6 +165,21 @@ final class DnsResolverTest {
                   .count())
           .as("answers of 60 kB in a cache of 32 MiB")
           .isBetween(100L, 600L);
+    }
+  }
+
+  @Test
+  void i13_very_many_strings_of_a_text_record_are_joined() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      List<String> strings = new ArrayList<>(Collections.nCopies(60_000, ""));
+      strings.addAll(Collections.nCopies(300, "ab"));
+      server.txt("many.example.com", strings);
+      server.txt("empty.example.com", Collections.nCopies(60_000, ""));
+      DnsResolver resolver = resolver(server);
+      assertThat(DnsResolver.heapBytes(resolver.lookup("many.example.com", Type.TXT).join()))
+          .isLessThan(2_000);
+      assertThat(resolver.texts("many.example.com").join()).containsExactly("ab".repeat(300));
+      assertThat(resolver.texts("empty.example.com").join()).containsExactly("");
     }
   }
 }

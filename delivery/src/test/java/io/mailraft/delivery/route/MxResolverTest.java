@@ -8,6 +8,7 @@ import io.mailraft.config.HostPort;
 import io.mailraft.config.ZoneConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.DomainCertificates;
+import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.testkit.FakeDnsServer;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -68,5 +69,23 @@ class MxResolverTest {
             .find(new ZoneConfig("default", 1, Optional.empty(), 25), "to.example", true)
             .join();
     assertThat(((Route.Refused) route).reply().text()).startsWith("451 4.4.3 ");
+  }
+
+  @Test
+  void i13_the_claims_of_a_refused_domain_wait_for_the_lookup_of_its_policy() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      List<HostPort> servers = List.of(new HostPort("127.0.0.1", server.port()));
+      DnsResolver dns =
+          new DnsResolver(new DnsConfig(servers, Duration.ofSeconds(30)), Runnable::run);
+      assertThat(dns.lookup("no.example", Type.MX).join())
+          .isInstanceOf(DnsResolver.Answer.NoName.class);
+      CompletableFuture<Optional<StsPolicy>> policy = new CompletableFuture<>();
+      CompletableFuture<Route> route =
+          new MxResolver(dns, "mx.example", _ -> policy, new DomainCertificates())
+              .find(new ZoneConfig("default", 1, Optional.empty(), 25), "no.example", true);
+      assertThat(route).as("only the window of the zone limits such lookups").isNotDone();
+      policy.complete(Optional.empty());
+      assertThat(route.join()).isInstanceOf(Route.Refused.class);
+    }
   }
 }

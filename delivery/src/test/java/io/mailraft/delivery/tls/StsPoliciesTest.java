@@ -178,4 +178,13 @@ final class StsPoliciesTest {
       assertThat(failures.peek()).contains("other policy hosts wait");
     }
   }
+
+  @Test
+  void i13_a_policy_with_very_many_hosts_is_ignored() throws Exception {
+    publish("1");
+    host.policy(DOMAIN, ENFORCE + "mx:a\n".repeat(100));
+    assertThat(found()).isEmpty();
+    host.policy(DOMAIN, ENFORCE + "mx:a\n".repeat(99));
+    assertThat(found()).isPresent();
+  }
 }

@@ -10,7 +10,6 @@ import io.mailraft.node.check.DnsLookups.RecordType;
 import io.mailraft.testkit.FakeDnsServer;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,11 +64,12 @@ class ResolverLookupsTest {
 
   @Test
   void i13_further_lookups_fail_after_very_large_answers() throws Exception {
-    server.txt("large.example.com", Collections.nCopies(40_000, ""));
-    server.txt("second.example.com", Collections.nCopies(40_000, ""));
     ResolverLookups lookups = new ResolverLookups(resolver, Duration.ofMinutes(1));
-    assertThat(lookups.lookup("large.example.com", RecordType.TXT)).hasSize(1);
-    assertThat(lookups.lookup("second.example.com", RecordType.TXT)).hasSize(1);
+    // 31 answers need a little more than 2 MiB.
+    for (int i = 0; i < 31; i++) {
+      server.txt(i + ".example.com", "x".repeat(60_000));
+      assertThat(lookups.lookup(i + ".example.com", RecordType.TXT)).hasSize(1);
+    }
     assertThatThrownBy(() -> lookups.lookup("mail.example.com", RecordType.A))
         .isInstanceOf(DnsFailureException.class)
         .hasMessageContaining("too large");
