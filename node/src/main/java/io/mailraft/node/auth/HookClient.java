@@ -3,8 +3,11 @@ package io.mailraft.node.auth;
 import com.linecorp.armeria.client.circuitbreaker.CircuitBreaker;
 import io.mailraft.config.HookConfig;
 import io.mailraft.config.SecretHeaders;
+import io.mailraft.delivery.tls.Authorities;
+import io.mailraft.delivery.tls.ChainLimits;
 import io.mailraft.node.secrets.StoredSecrets;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
@@ -12,6 +15,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -70,19 +74,26 @@ public final class HookClient implements AutoCloseable {
     this.secrets = secrets;
     this.timeout = config.timeout();
     this.url = withPath(config.url());
-    // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
-    this.client =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .proxy(HttpClient.Builder.NO_PROXY)
-            .connectTimeout(timeout)
-            .build();
+    this.client = httpClient().connectTimeout(timeout).build();
     this.breaker =
         CircuitBreaker.builder(name)
             .minimumRequestThreshold(BREAKER_CALLS_MIN)
             .failureRateThreshold(BREAKER_FAILURE_RATE)
             .circuitOpenWindow(BREAKER_OPEN_TIME)
             .build();
+  }
+
+  /** Returns a builder of clients for the operator's services. They use the JDK's authorities. */
+  public static HttpClient.Builder httpClient() {
+    try {
+      // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
+      return HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .proxy(HttpClient.Builder.NO_PROXY)
+          .sslContext(ChainLimits.context(Authorities.load(Optional.empty())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static URI withPath(URI url) {

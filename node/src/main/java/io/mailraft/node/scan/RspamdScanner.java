@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.CharMatcher;
 import io.mailraft.config.ContentCheck.Rspamd;
 import io.mailraft.config.HiddenCredentials;
+import io.mailraft.node.auth.HookClient;
 import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
@@ -40,11 +41,7 @@ final class RspamdScanner implements Scanner {
     this.secrets = secrets;
     String base = config.url().toString();
     this.url = URI.create((base.endsWith("/") ? base : base + "/") + "checkv2");
-    this.http =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .proxy(HttpClient.Builder.NO_PROXY)
-            .build();
+    this.http = HookClient.httpClient().build();
   }
 
   @Override

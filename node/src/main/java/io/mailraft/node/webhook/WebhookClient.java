@@ -3,6 +3,7 @@ package io.mailraft.node.webhook;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.re2j.Pattern;
 import com.linecorp.armeria.client.ClientFactory;
+import com.linecorp.armeria.client.ClientFactoryOptions;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.RequestOptions;
 import com.linecorp.armeria.client.ResponseTimeoutException;
@@ -21,6 +22,7 @@ import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.SplitHttpResponse;
+import com.linecorp.armeria.common.logging.RequestLogProperty;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.config.TextForm;
 import io.mailraft.config.WebhookConfig;
@@ -97,6 +99,9 @@ public final class WebhookClient implements AutoCloseable {
               .connectTimeout(CONNECT_TIMEOUT)
               .idleTimeout(IDLE_TIMEOUT)
               .proxyConfig(ProxyConfig.direct())
+              .option(
+                  ClientFactoryOptions.CHANNEL_PIPELINE_CUSTOMIZER,
+                  pipeline -> pipeline.addFirst(new ResponseLimit()))
               .tlsCustomizer(tls -> tls.trustManager(new ChainLimits(authorities)))
               .build();
       factory = existing;
@@ -196,6 +201,15 @@ public final class WebhookClient implements AutoCloseable {
         WebClient.builder(tls ? SessionProtocol.H1 : SessionProtocol.H1C, target)
             .factory(factory())
             .maxResponseLength(0)
+            .decorator(
+                (next, context, sent) -> {
+                  var _ =
+                      context
+                          .log()
+                          .whenAvailable(RequestLogProperty.SESSION)
+                          .thenAccept(log -> ResponseLimit.renew(log.channel()));
+                  return next.execute(context, sent);
+                })
             .build()
             .execute(
                 request,

@@ -30,7 +30,12 @@ import io.mailraft.testkit.WebhookReceiver.Answer;
 import io.mailraft.testkit.WebhookReceiver.Received;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpHeaders;
 import java.nio.ByteBuffer;
@@ -47,6 +52,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
@@ -60,6 +66,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Senders of webhooks with a real queue and HTTP server. */
 @Tag("slow")
@@ -527,6 +535,57 @@ class WebhookSenderTest {
       URI url = URI.create("https://inside.example:" + hostile.url("/").getPort() + "/");
       WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());
       assertThat(client.send(endpoint(url), sample).failure()).contains("more than 9 certificates");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'HTTP/1.1 200 OK|', 'X-Field: value|', 0",
+    "'', 'HTTP/1.1 102 Processing||', 0",
+    "'', '|', 0",
+    "'HTTP/1.1 200 OK|Transfer-Encoding: chunked||0|', 'X-Field: value|', 200",
+    "'HTTP/1.1 200 OK||', 'body', 200"
+  })
+  void i13_an_endless_response_is_not_read(String start, String repeated, int status)
+      throws Exception {
+    long bytesMax = 64 << 20;
+    try (ServerSocket server = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"))) {
+      FutureTask<Long> sent =
+          new FutureTask<>(
+              () -> {
+                byte[] part =
+                    repeated.replace("|", "\r\n").repeat(4096).getBytes(StandardCharsets.UTF_8);
+                long bytes = 0;
+                try (Socket socket = server.accept()) {
+                  assertThat(socket.getInputStream().read()).isEqualTo('P');
+                  OutputStream out = socket.getOutputStream();
+                  out.write(start.replace("|", "\r\n").getBytes(StandardCharsets.UTF_8));
+                  for (; bytes < bytesMax; bytes += part.length) {
+                    out.write(part);
+                  }
+                } catch (IOException e) {
+                  // The client has closed the connection.
+                }
+                return bytes;
+              });
+      Thread.ofPlatform().start(sent);
+      URI url = URI.create("http://127.0.0.1:" + server.getLocalPort() + "/");
+      WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());
+      WebhookResponse response = client.send(endpoint(url), sample);
+      assertThat(response.status()).isEqualTo(status);
+      assertThat(response.failure()).doesNotStartWith("no response within");
+      assertThat(sent.get()).isLessThan(bytesMax);
+    }
+  }
+
+  @Test
+  void the_limit_of_a_response_does_not_count_earlier_ones_of_its_connection() throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      receiver.script(_ -> new Answer(200, Map.of("X-Long", "x".repeat(7_000))));
+      WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());
+      for (int i = 0; i < 100; i++) {
+        assertThat(client.send(endpoint(receiver.url("/")), sample).status()).isEqualTo(200);
+      }
     }
   }
 }
