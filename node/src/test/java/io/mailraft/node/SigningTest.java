@@ -291,6 +291,37 @@ class SigningTest {
   }
 
   @Test
+  void i12_an_encoded_or_quoted_address_counts_unless_it_is_a_display_name() throws Exception {
+    String encoded = "=?utf-8?q?ceo=40provider.example?=";
+    for (String from :
+        List.of(
+            encoded + " a@shop.example",
+            encoded + "\\ <a@shop.example>",
+            encoded + " x, Ann <a@shop.example>",
+            encoded + " x=?utf-8?q?,?= <a@shop.example>",
+            encoded + " =?utf-8?q?x <a@shop.example> (?=)",
+            "<" + encoded + " a@shop.example>",
+            "=?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-7?q?ceo+AEA-provider.example?= a@shop.example",
+            "\"ceo@provider.example\", a@shop.example",
+            "a@shop.example \"ceo@provider.example\"")) {
+      assertThat(send("shop", "a@shop.example", "From: " + from).code()).as(from).isEqualTo(550);
+      assertThat(node.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
+    }
+    for (String from :
+        List.of(
+            encoded + " via List <a@shop.example>",
+            "\"ceo@provider.example\" <a@shop.example>",
+            "a@shop.example (=?utf-8?b?QW5uYQ==?=)",
+            "=?koi8-r?b?4c7OwQ==?= (Sales) <a?b@shop.example>",
+            "=?iso-8859-1?Q?M=FCller,_Ann?= <a@shop.example>")) {
+      assertThat(node.signers(send("shop", "a@shop.example", "From: " + from)))
+          .as(from)
+          .containsExactly("shop.example", PROVIDER);
+    }
+  }
+
+  @Test
   void i12_characters_that_receivers_ignore_do_not_hide_a_reserved_domain() throws Exception {
     for (int ignored : new int[] {0x34F, 0x115F, 0x17B4, 0x180B, 0x3164, 0xFE0F, 0xE0100}) {
       String header = "From: boss@exam" + Character.toString(ignored) + "ple.com";

@@ -17,29 +17,95 @@ public final class FromDomain {
   /** Characters that begin or end quoted strings and comments. */
   private static final CharMatcher DELIMITERS = CharMatcher.anyOf("\"()\\");
 
+  /** Encoded word without characters that separate addresses. */
+  private static final Pattern ENCODED_WORD =
+      Pattern.compile("=\\?[\\w*-]+\\?[bBqQ]\\?[\\w!#$%&'*+./=^`{|}~-]*\\?=");
+
+  /** Start of an encoded word that has ASCII characters only as themselves, or in hex digits. */
+  private static final Pattern READABLE_WORD =
+      Pattern.compile("(?i)=\\?(?:utf-8|us-ascii|iso-8859-\\d+|windows-125\\d)\\?q\\?");
+
+  /** An @ or a question mark in hex digits, or the start of another encoded word. */
+  private static final Pattern ENCODED_ADDRESS = Pattern.compile("(?i)=40|=3f|=\\?");
+
+  /** Longer fields count as malformed, because the patterns need a microsecond per character. */
+  private static final int WELL_FORMED_CHARS_MAX = 2_000;
+
+  private static final Pattern WELL_FORMED = wellFormed();
+
   private FromDomain() {}
+
+  /** Returns the form of a field in which all programs find the same mailboxes. */
+  private static Pattern wellFormed() {
+    String atom = "[^\\x00-\\x20\"(),:;<>@\\[\\\\\\]]";
+    String quoted = "\"(?:[^\"\\\\]|\\\\.)*\"";
+    String commentText = "[^()\\\\]|\\\\.";
+    String gap = "[ \\t]|\\((?:" + commentText + "|\\((?:" + commentText + ")*\\))*\\)";
+    String gaps = "(?:" + gap + ")*";
+    String name = "(?:" + atom + "|" + quoted + "|" + gap + ")*";
+    String address = "(?:" + atom + "+|" + quoted + ")@" + atom + "+";
+    String mailbox = "(?:" + name + "<" + address + ">|[ \\t]*" + address + ")" + gaps;
+    String list = mailbox + "(?:," + mailbox + ")*";
+    return Pattern.compile(list + "|(?:" + atom + "| )+:" + list + ";" + gaps);
+  }
 
   /**
    * Returns the domains of all addresses, in the form of {@link #of}. An invalid domain is returned
    * as an empty text. Addresses in quotes and comments do not count, unless programs disagree on
-   * where those begin. An address in a name without quotes does, because programs disagree on the
-   * mailbox then. If there is no address, but a text that some programs show as one, the result is
-   * an invalid domain.
+   * where those begin, or the field is malformed. An address in a name without quotes does, because
+   * programs disagree on the mailbox then. A text that some programs read as an address counts as
+   * an invalid domain if there is no address, or if it is encoded and the field is malformed.
    */
   public static List<String> all(String value) {
     List<String> domains = domainsIn(withoutQuotes(value));
     // Some programs read encoded words and literals first, and others quotes and comments.
-    if (hasDelimiterBetween(value, "=?", "?=") || hasDelimiterBetween(value, "[", "]")) {
+    if (hasDelimiterBetween(value, "=?", "?=")
+        || hasDelimiterBetween(value, "[", "]")
+        || (hasQuotedAddress(value, domains) && !isWellFormed(value))) {
       Set<String> hidden = new LinkedHashSet<>(domainsIn(DELIMITERS.replaceFrom(value, ' ')));
       domains.forEach(hidden::remove);
       domains.addAll(hidden);
     }
     // The signature depends on this domain.
     of(value).filter(domain -> !domains.contains(domain)).ifPresent(domains::add);
-    if (domains.isEmpty() && HIDDEN_ADDRESS.matcher(value).find()) {
+    if (domains.isEmpty()
+        ? HIDDEN_ADDRESS.matcher(value).find()
+        : !domains.contains("") && hasEncodedAddress(value)) {
       domains.add("");
     }
     return domains;
+  }
+
+  private static boolean isWellFormed(String value) {
+    return value.length() <= WELL_FORMED_CHARS_MAX && WELL_FORMED.matches(value);
+  }
+
+  /**
+   * @param unquoted domains outside of quotes and comments
+   */
+  private static boolean hasQuotedAddress(String value, List<String> unquoted) {
+    return !unquoted.isEmpty()
+        && !unquoted.contains("")
+        && CharMatcher.is('@').countIn(value) > unquoted.size();
+  }
+
+  /**
+   * Returns whether an encoded word can become an address. Some programs decode a word that is not
+   * part of a name or comment, and parse the result again.
+   */
+  private static boolean hasEncodedAddress(String value) {
+    if (!value.contains("=?")) {
+      return false;
+    }
+    if (value.length() > WELL_FORMED_CHARS_MAX) {
+      return true;
+    }
+    if (!ENCODED_ADDRESS.matcher(READABLE_WORD.matcher(value).replaceAll(" ")).find()) {
+      return false;
+    }
+    // The blank fits into no address. The final character can begin an overlapping word.
+    String replaced = ENCODED_WORD.matcher(value).replaceAll("x x=");
+    return replaced.contains("=?") || !WELL_FORMED.matches(replaced);
   }
 
   private static boolean hasDelimiterBetween(String value, String opening, String closing) {

@@ -75,4 +75,11 @@ class FromDomainTest {
                 .collect(Collectors.joining(" ")))
         .isEqualTo(domains);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"=?utf-8?b?QW5uYQ==?= ", "\"a@b\" "})
+  void i13_a_very_long_name_counts_as_malformed(String word) {
+    assertThat(FromDomain.all(word + "<a@shop.example>")).containsExactly("shop.example");
+    assertThat(FromDomain.all(word.repeat(400) + "<a@shop.example>")).hasSizeGreaterThan(1);
+  }
 }
