@@ -10,6 +10,7 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.config.AccessRight;
+import io.mailraft.config.AsciiCase;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.DomainPattern;
 import io.mailraft.delivery.compute.ComputePool;
@@ -230,6 +231,7 @@ public final class AccountStore {
           }
           if (current.isEmpty()) {
             checkCount(1);
+            checkCase(name);
           }
           StoredAccount.Builder next =
               current.orElse(StoredAccount.getDefaultInstance()).toBuilder();
@@ -275,6 +277,20 @@ public final class AccountStore {
     return limits.domains().stream()
         .map(pattern -> pattern.subdomains() ? "any." + pattern.domain() : pattern.domain())
         .anyMatch(domain -> added.closestParent(domain, limits).isPresent());
+  }
+
+  /** Accounts whose names differ only in case would share quotas and the filters of webhooks. */
+  private void checkCase(String name) throws AccountException {
+    Optional<String> similar =
+        known
+            .get()
+            .map(Account::name)
+            .filter(other -> AsciiCase.equal(other, name) && !other.equals(name))
+            .findAny();
+    if (similar.isPresent()) {
+      throw invalid(
+          name + " differs from the account " + similar.get() + " only in case; use another name");
+    }
   }
 
   private void checkCount(int added) throws AccountException {

@@ -151,7 +151,13 @@ public final class ReportProcessor {
                         ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
     recorder.record(subject.get().message(), subject.get().delivery(), recipient, read);
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
-    return next.isPresent() ? forward(next.get(), envelope, upload) : subject.get().message().id();
+    if (next.isEmpty()) {
+      return subject.get().message().id();
+    }
+    // A report repeats its message, and clients without an account can read mail without an owner.
+    Envelope original = subject.get().message().envelope();
+    String user = next.get().equals(original.getSender()) ? original.getUser() : "";
+    return forward(next.get(), envelope.toBuilder().setUser(user).build(), upload);
   }
 
   /**

@@ -103,6 +103,10 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
       return;
     }
     Claim claim = bounced.claim();
+    // Some hosts refuse bounces to valid addresses, and strangers choose where reports go.
+    if (claim.message().sender().isEmpty()) {
+      return;
+    }
     Optional<Suppression> entry =
         unknownRecipient(claim.recipient(), claim.message().account(), claim.messageId());
     if (entry.isPresent() && !waiting.offer(entry.get())) {
