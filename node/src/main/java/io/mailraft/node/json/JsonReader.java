@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import io.mailraft.node.json.JsonInputException.Fault;
 import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.node.submission.SpoolFile;
+import io.mailraft.node.submission.Turn;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -52,6 +53,7 @@ public final class JsonReader implements AutoCloseable {
   private final HeapReservation heap;
   private final SpooledStringReader input;
   private final JsonParser parser;
+  private final Turn turn = new Turn();
   private JsonToken token = JsonToken.NOT_AVAILABLE;
   private Optional<SpooledString> spooled = Optional.empty();
   private Optional<RequestFingerprint> fingerprint = Optional.empty();
@@ -132,6 +134,7 @@ public final class JsonReader implements AutoCloseable {
   }
 
   private void countMemory(Supplier<String> path, long chars) throws JsonInputException {
+    turn.spend(chars);
     memoryChars += chars;
     if (memoryChars > MEMORY_CHARS_MAX) {
       throw JsonInputException.tooLarge(path.get());

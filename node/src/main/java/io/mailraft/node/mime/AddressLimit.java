@@ -3,6 +3,7 @@ package io.mailraft.node.mime;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
 import io.mailraft.node.submission.HeapReservation;
+import io.mailraft.node.submission.Turn;
 import java.util.Optional;
 
 /**
@@ -25,6 +26,7 @@ public final class AddressLimit {
 
   private final int max;
   private final Optional<HeapReservation> heap;
+  private final Turn turn = new Turn();
   private int count;
 
   private AddressLimit(int maxRecipients, Optional<HeapReservation> heap) {
@@ -47,12 +49,13 @@ public final class AddressLimit {
   }
 
   /**
-   * Counts a mailbox or group.
+   * Counts a mailbox or group. Lets other threads run during a long list.
    *
    * @param path source of the address, for the error message
    * @throws JsonInputException if the limit is reached or no heap is available
    */
   void count(String path) throws JsonInputException {
+    turn.spend(HEAP_PER_ADDRESS);
     if (++count > max) {
       throw new JsonInputException(
           Fault.TOO_MANY_RECIPIENTS, path + ": the message has more than " + max + " addresses");

@@ -4,6 +4,7 @@ import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
 import io.mailraft.config.TextForm;
 import io.mailraft.node.json.JsonInputException;
+import io.mailraft.node.submission.Turn;
 import jakarta.activation.DataHandler;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.ContentType;
@@ -19,6 +20,9 @@ import java.util.Optional;
 
 /** Builder of a MIME part with content. */
 final class BodyPartBuilder {
+  /** Messages with fewer parts do not pause between them. */
+  private static final int PARTS_PER_TURN = 8;
+
   private static final String BASE64 = "base64";
   private static final String QUOTED_PRINTABLE = "quoted-printable";
 
@@ -143,7 +147,7 @@ final class BodyPartBuilder {
    */
   void check() throws IOException {
     contentType(ContentAnalysis.NOTHING);
-    headers();
+    headers(new Turn());
     if (transferEncoding.equals(QUOTED_PRINTABLE) && !isText(type)) {
       throw JsonInputException.field(
           part.path + ".contentTransferEncoding",
@@ -157,8 +161,13 @@ final class BodyPartBuilder {
     return part.raw.isPresent();
   }
 
-  /** Returns the part for Angus Mail. */
-  MimeBodyPart part() throws IOException, MessagingException {
+  /**
+   * Returns the part for Angus Mail.
+   *
+   * @param turn turn that all parts of the message share
+   */
+  MimeBodyPart part(Turn turn) throws IOException, MessagingException {
+    turn.spend(Turn.BYTES / PARTS_PER_TURN);
     if (part.raw.isPresent()) {
       return new RawBodyPart(part.raw.get());
     }
@@ -186,7 +195,7 @@ final class BodyPartBuilder {
     if (!part.cid.isEmpty()) {
       result.setHeader("Content-ID", part.cid);
     }
-    byte[] headerBytes = headers().bytes();
+    byte[] headerBytes = headers(turn).bytes();
     for (HeaderList.Line line : HeaderList.parse(headerBytes, headerBytes.length).lines()) {
       result.addHeaderLine(line.line());
     }
@@ -196,10 +205,11 @@ final class BodyPartBuilder {
     return result;
   }
 
-  private HeaderWriter headers() throws JsonInputException {
+  private HeaderWriter headers(Turn turn) throws JsonInputException {
     HeaderWriter block = new HeaderWriter();
     for (HeaderField field : part.headers) {
       block.add(field.path(), field.name(), field.encoded());
+      turn.spend(field.name().length() + field.value().length());
     }
     return block;
   }

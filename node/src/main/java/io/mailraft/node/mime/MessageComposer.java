@@ -1,5 +1,6 @@
 package io.mailraft.node.mime;
 
+import io.mailraft.node.submission.Turn;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeBodyPart;
 import jakarta.mail.util.StreamProvider;
@@ -37,6 +38,7 @@ final class MessageComposer {
   }
 
   private final MessageDraft draft;
+  private final Turn turn = new Turn();
   private final List<BodyPartBuilder> alternatives = new ArrayList<>();
   private final List<BodyPartBuilder> attachments = new ArrayList<>();
   private final List<BodyPartBuilder> related = new ArrayList<>();
@@ -115,7 +117,7 @@ final class MessageComposer {
                 .anyMatch(BodyPartBuilder::isRaw);
     if (!mixed) {
       return alternatives.isEmpty() && !attachments.isEmpty()
-          ? attachments.getFirst().part()
+          ? attachments.getFirst().part(turn)
           : textPart();
     }
     MultipartBuilder multipartBuilder = new MultipartBuilder("mixed");
@@ -123,7 +125,7 @@ final class MessageComposer {
       multipartBuilder.addBodyPart(textPart());
     }
     for (BodyPartBuilder bodyPartBuilder : attachments) {
-      multipartBuilder.addBodyPart(bodyPartBuilder.part());
+      multipartBuilder.addBodyPart(bodyPartBuilder.part(turn));
     }
     return multipartBuilder.part();
   }
@@ -131,7 +133,7 @@ final class MessageComposer {
   /** Returns the text of the message: one version, or several as alternatives. */
   private MimeBodyPart textPart() throws IOException, MessagingException {
     if (alternatives.isEmpty()) {
-      return BodyPartBuilder.text(new PartSpec("text"), "text/plain", "").part();
+      return BodyPartBuilder.text(new PartSpec("text"), "text/plain", "").part(turn);
     }
     if (alternatives.size() == 1) {
       return withRelated(alternatives.getFirst());
@@ -146,12 +148,12 @@ final class MessageComposer {
   private MimeBodyPart withRelated(BodyPartBuilder bodyPartBuilder)
       throws IOException, MessagingException {
     if (related.isEmpty() || html.isEmpty() || bodyPartBuilder != html.get()) {
-      return bodyPartBuilder.part();
+      return bodyPartBuilder.part(turn);
     }
     MultipartBuilder multipartBuilder = new MultipartBuilder("related; type=\"text/html\"");
-    multipartBuilder.addBodyPart(bodyPartBuilder.part());
+    multipartBuilder.addBodyPart(bodyPartBuilder.part(turn));
     for (BodyPartBuilder image : related) {
-      multipartBuilder.addBodyPart(image.part());
+      multipartBuilder.addBodyPart(image.part(turn));
     }
     return multipartBuilder.part();
   }

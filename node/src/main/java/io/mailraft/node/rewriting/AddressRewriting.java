@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /** Hook that replaces addresses in the envelope and in the header section. Thread-safe. */
@@ -36,6 +37,12 @@ public final class AddressRewriting implements HeaderHook {
           Map.entry("resent-to", Place.HEADER_RECIPIENT),
           Map.entry("resent-cc", Place.HEADER_RECIPIENT));
 
+  /**
+   * Addresses of a header section that are compared with the rules, besides those of From. Each one
+   * is compared with all rules that have wildcards.
+   */
+  private static final int HEADER_ADDRESSES_MAX = 25_000;
+
   private final AddressRules rules;
 
   /**
@@ -54,21 +61,28 @@ public final class AddressRewriting implements HeaderHook {
     replace(message.sender(), Place.ENVELOPE_SENDER, fulfilled).ifPresent(message::setSender);
     replaceRecipients(message, fulfilled);
     List<Field> fields = message.headers().fields();
-    List<Field> changed = fields.stream().map(field -> replace(field, fulfilled)).toList();
+    AtomicInteger compared = new AtomicInteger();
+    List<Field> changed =
+        fields.stream().map(field -> replace(field, fulfilled, compared)).toList();
     if (!changed.equals(fields)) {
       message.headers().replace(changed);
     }
     return Decision.CONTINUE;
   }
 
-  private Field replace(Field field, Set<RuleCondition> fulfilled) {
+  private Field replace(Field field, Set<RuleCondition> fulfilled, AtomicInteger compared) {
     Place place = FIELDS.get(AsciiCase.lower(field.name()));
+    boolean isFrom = AsciiCase.equal(field.name(), "from");
     return place == null
         ? field
         : new Field(
             field.name(),
             AddressFieldEditor.replace(
-                field.value(), address -> replace(address, place, fulfilled)));
+                field.value(),
+                address ->
+                    isFrom || compared.incrementAndGet() <= HEADER_ADDRESSES_MAX
+                        ? replace(address, place, fulfilled)
+                        : Optional.empty()));
   }
 
   private void replaceRecipients(Message message, Set<RuleCondition> fulfilled) {

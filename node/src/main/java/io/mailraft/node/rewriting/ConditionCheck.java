@@ -1,5 +1,6 @@
 package io.mailraft.node.rewriting;
 
+import com.google.common.base.Suppliers;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.config.DomainPattern;
 import io.mailraft.config.RuleCondition;
@@ -10,11 +11,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Check of the conditions of rules for one message. */
 final class ConditionCheck {
   private final Message message;
-  private final List<String> recipients;
+
+  // Read at most once for all conditions, because Unicode domains and long fields are expensive.
+  private final Supplier<Optional<String>> senderDomain;
+  private final Supplier<Set<String>> recipientDomains;
 
   /** Zones of the recipients; empty before a condition needs them. */
   private Optional<Set<String>> zones = Optional.empty();
@@ -24,7 +30,13 @@ final class ConditionCheck {
    */
   ConditionCheck(Message message, List<String> recipients) {
     this.message = message;
-    this.recipients = recipients;
+    this.senderDomain = Suppliers.memoize(() -> senderDomain(message));
+    this.recipientDomains =
+        Suppliers.memoize(
+            () ->
+                recipients.stream()
+                    .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
+                    .collect(Collectors.toSet()));
   }
 
   /** Creates a check that concerns all recipients. */
@@ -34,12 +46,12 @@ final class ConditionCheck {
 
   boolean matches(RuleCondition condition) {
     return (condition.senderDomains().isEmpty()
-            || senderDomain(message)
+            || senderDomain
+                .get()
                 .filter(domain -> matches(condition.senderDomains(), domain))
                 .isPresent())
         && (condition.recipientDomains().isEmpty()
-            || recipients.stream()
-                .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
+            || recipientDomains.get().stream()
                 .anyMatch(domain -> matches(condition.recipientDomains(), domain)))
         && (condition.zones().isEmpty() || !Collections.disjoint(zones(), condition.zones()));
   }

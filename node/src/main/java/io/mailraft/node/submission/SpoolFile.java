@@ -188,6 +188,7 @@ public final class SpoolFile implements AutoCloseable {
   }
 
   private final class Reader extends InputStream {
+    private final Turn turn = new Turn();
     private final long end;
     private long position;
 
@@ -213,6 +214,7 @@ public final class SpoolFile implements AutoCloseable {
       }
       int step = copy(position, to, offset, (int) Math.min(count, end - position));
       position += step;
+      turn.spend(step);
       return step;
     }
   }
