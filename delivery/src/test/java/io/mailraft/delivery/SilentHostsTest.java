@@ -212,20 +212,13 @@ class SilentHostsTest {
           dns.mx(domain, 10, host + "." + domain).silent(host + "." + domain);
         }
         rig.engine.offer(rig.message("rcpt@" + domain));
+        // One domain at a time, because a burst would overflow the socket of the name server.
+        Await.until(
+            Duration.ofSeconds(60),
+            "the lookups of the hosts have begun",
+            () -> IntStream.range(0, 20).anyMatch(host -> dns.queries(host + "." + domain) > 0));
+        most.accumulateAndGet(system.getOpenFileDescriptorCount() - before, Math::max);
       }
-      Await.until(
-          Duration.ofSeconds(60),
-          "each domain has begun to look up its hosts",
-          () -> {
-            boolean begun =
-                IntStream.range(0, 60)
-                    .allMatch(
-                        i ->
-                            IntStream.range(0, 20)
-                                .anyMatch(host -> dns.queries(host + ".d" + i + ".example") > 0));
-            most.accumulateAndGet(system.getOpenFileDescriptorCount() - before, Math::max);
-            return begun;
-          });
       rig.engine.close();
       rig.outcomes.clear();
       assertThat(most.get()).isLessThan(1000);
