@@ -107,8 +107,10 @@ class ReleasedDataTest {
     assertThat(open).hasSizeGreaterThan(MESSAGES);
     try (SmtpSink sink = sink(SinkScript.OBEDIENT);
         LocalCluster cluster = cluster(sink, unpacked.resolve(DATA))) {
-      cluster.startAll(ClusterRun.TIMEOUT);
       NodeProcess node = cluster.node("n1");
+      // The stored document has the port of the former sink. Old mail expires if an attempt fails.
+      node.start("--sink", "127.0.0.1:" + sink.port());
+      cluster.awaitReady(node, ClusterRun.TIMEOUT);
       assertThat(run(node, "config", "get")).contains("blocklistPause: 5h");
       assertThat(run(node, "suppression", "list")).contains("ada@example.net", "asked");
       assertThat(run(node, "dkim", "list")).contains("example.com", "s1");
@@ -117,7 +119,6 @@ class ReleasedDataTest {
       assertThat(run(node, "verify-state")).contains("shard-0");
       assertThat(run(node, "message", "list", "--state", "held")).contains(HELD);
 
-      // The stored document has the port of the former sink.
       apply(node, "port: \\d+", "port: " + sink.port());
       run(node, "message", "release", "--reason", "test", "--yes");
       Await.until(ClusterRun.TIMEOUT, "open mail arrives", () -> arrived.size() >= open.size());

@@ -139,15 +139,18 @@ public final class NodeProcess {
   /**
    * Starts the process, without waiting until the node is ready.
    *
+   * @param options further options of {@code mailraft start}, for this process only
    * @throws IllegalStateException if it is already running
    */
-  public synchronized void start() throws IOException {
+  public synchronized void start(String... options) throws IOException {
     if (isAlive()) {
       throw new IllegalStateException(id + " is already running");
     }
     ProcessBuilder builder = launcher.launch(configFile, javaOptions);
     builder.command(
-        Stream.concat(environment.prefix().stream(), builder.command().stream()).toList());
+        Stream.of(environment.prefix(), builder.command(), List.of(options))
+            .flatMap(List::stream)
+            .toList());
     // Nodes write tokens to their home directory.
     builder.environment().put("HOME", logs.toString());
     builder.environment().putAll(environment.variables());
