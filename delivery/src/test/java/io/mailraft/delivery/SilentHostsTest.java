@@ -2,7 +2,6 @@ package io.mailraft.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.UnixOperatingSystemMXBean;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -10,7 +9,6 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.TestCertificate;
 import io.mailraft.testkit.cluster.Await;
-import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -19,8 +17,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -194,34 +190,6 @@ class SilentHostsTest {
       assertThat(silent.connections()).isBetween(1L, 2L);
       rig.engine.close();
       rig.outcomes.clear();
-    }
-  }
-
-  @Test
-  void i13_many_hosts_of_one_preference_with_silent_name_servers_do_not_use_up_the_sockets()
-      throws Exception {
-    try (FakeDnsServer dns = FakeDnsServer.start();
-        Rig rig = Rig.byMx(25, dns.port()).connections(400).start()) {
-      UnixOperatingSystemMXBean system =
-          (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-      long before = system.getOpenFileDescriptorCount();
-      AtomicLong most = new AtomicLong();
-      for (int i = 0; i < 60; i++) {
-        String domain = "d" + i + ".example";
-        for (int host = 0; host < 20; host++) {
-          dns.mx(domain, 10, host + "." + domain).silent(host + "." + domain);
-        }
-        rig.engine.offer(rig.message("rcpt@" + domain));
-        // One domain at a time, because a burst would overflow the socket of the name server.
-        Await.until(
-            Duration.ofSeconds(60),
-            "the lookups of the hosts have begun",
-            () -> IntStream.range(0, 20).anyMatch(host -> dns.queries(host + "." + domain) > 0));
-        most.accumulateAndGet(system.getOpenFileDescriptorCount() - before, Math::max);
-      }
-      rig.engine.close();
-      rig.outcomes.clear();
-      assertThat(most.get()).isLessThan(1000);
     }
   }
 }

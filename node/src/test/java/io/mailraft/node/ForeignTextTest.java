@@ -185,7 +185,7 @@ class ForeignTextTest {
       for (String line :
           List.of(
               "EHLO client.example",
-              "MAIL FROM:<> SMTPUTF8",
+              "MAIL FROM:<shop@example.com> SMTPUTF8",
               "RCPT TO:<\u212Aate@example.net>",
               "RCPT TO:<ada@\u212Ailo.example>",
               "DATA")) {

@@ -19,8 +19,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.xbill.DNS.Type;
 
+@Isolated("one test counts the descriptors of the process")
 class MxResolverTest {
   @Test
   void i13_signed_domains_with_many_silent_hosts_do_not_use_up_the_sockets() throws Exception {
