@@ -302,6 +302,10 @@ class SigningTest {
             encoded + " =?utf-8?q?x <a@shop.example> (?=)",
             "<" + encoded + " a@shop.example>",
             "=?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-8?b?QW5uYQ==?= =?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-8?b?QW5uYQ==?=?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-8?b?Y2VvQ?= =?utf-8?b?HByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-7?b?Y2VvK0FFQS1wcm92aWRlci5leGFtcGxl?= a@shop.example",
             "=?utf-7?q?ceo+AEA-provider.example?= a@shop.example",
             "\"ceo@provider.example\", a@shop.example",
             "a@shop.example \"ceo@provider.example\"")) {
@@ -318,6 +322,21 @@ class SigningTest {
       assertThat(node.signers(send("shop", "a@shop.example", "From: " + from)))
           .as(from)
           .containsExactly("shop.example", PROVIDER);
+    }
+  }
+
+  @Test
+  void i12_names_that_mail_libraries_encode_carelessly_are_accepted() throws Exception {
+    String name = "=?UTF-8?B?SsO8cmdlbg==?=";
+    for (String from :
+        List.of(
+            "[Shop] " + name + " <a@shop.example>",
+            "Doe, " + name + " " + name + " <a@shop.example>",
+            name + " < a@shop.example >",
+            "=?ANSI_X3.4-1968?Q?J=3Frgen?= <a@shop.example>")) {
+      Reply reply = send("shop", "a@shop.example", "From: " + from);
+      assertThat(reply.code()).as(from).isEqualTo(250);
+      assertThat(node.signers(reply)).as(from).containsExactly("shop.example", PROVIDER);
     }
   }
 

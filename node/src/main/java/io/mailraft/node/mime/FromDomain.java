@@ -1,9 +1,13 @@
 package io.mailraft.node.mime;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.common.base.CharMatcher;
+import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.router.EmailAddresses;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -19,11 +23,20 @@ public final class FromDomain {
 
   /** Encoded word without characters that separate addresses. */
   private static final Pattern ENCODED_WORD =
-      Pattern.compile("=\\?[\\w*-]+\\?[bBqQ]\\?[\\w!#$%&'*+./=^`{|}~-]*\\?=");
+      Pattern.compile("=\\?[\\w*.-]+\\?[bBqQ]\\?[\\w!#$%&'*+./=^`{|}~-]*\\?=");
 
-  /** Start of an encoded word that has ASCII characters only as themselves, or in hex digits. */
-  private static final Pattern READABLE_WORD =
-      Pattern.compile("(?i)=\\?(?:utf-8|us-ascii|iso-8859-\\d+|windows-125\\d)\\?q\\?");
+  /** Start of an encoded word whose character set has ASCII characters only as themselves. */
+  private static final String PLAIN_CHARSET =
+      "=\\?(?i:utf-8|us-ascii|iso-8859-\\d+|windows-125\\d)";
+
+  /** Start of such a word in which other characters are in hex digits. */
+  private static final Pattern READABLE_WORD = Pattern.compile(PLAIN_CHARSET + "\\?[qQ]\\?");
+
+  /** Such a word in Base64. Programs disagree on incomplete groups of four characters. */
+  private static final Pattern BASE64_WORD =
+      Pattern.compile(
+          PLAIN_CHARSET
+              + "\\?[bB]\\?((?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}[A-Za-z0-9+/=]=)?)\\?=");
 
   /** An @ or a question mark in hex digits, or the start of another encoded word. */
   private static final Pattern ENCODED_ADDRESS = Pattern.compile("(?i)=40|=3f|=\\?");
@@ -100,12 +113,29 @@ public final class FromDomain {
     if (value.length() > WELL_FORMED_CHARS_MAX) {
       return true;
     }
-    if (!ENCODED_ADDRESS.matcher(READABLE_WORD.matcher(value).replaceAll(" ")).find()) {
+    String unread = READABLE_WORD.matcher(withoutBase64Names(value)).replaceAll(" ");
+    if (!ENCODED_ADDRESS.matcher(unread).find()) {
       return false;
     }
     // The blank fits into no address. The final character can begin an overlapping word.
     String replaced = ENCODED_WORD.matcher(value).replaceAll("x x=");
     return replaced.contains("=?") || !WELL_FORMED.matches(replaced);
+  }
+
+  /** Removes the words in Base64 that contain neither an @ nor a part of another encoded word. */
+  private static String withoutBase64Names(String value) {
+    StringBuilder rest = new StringBuilder();
+    Matcher word = BASE64_WORD.matcher(value);
+    int position = 0;
+    while (word.find()) {
+      String decoded = new String(Base64.getDecoder().decode(word.group(1)), ISO_8859_1);
+      if (decoded.indexOf('@') < 0 && decoded.indexOf('?') < 0) {
+        // The final character can begin an overlapping word.
+        rest.append(value, position, word.start()).append(" =");
+        position = word.end();
+      }
+    }
+    return rest.append(value, position, value.length()).toString();
   }
 
   private static boolean hasDelimiterBetween(String value, String opening, String closing) {
