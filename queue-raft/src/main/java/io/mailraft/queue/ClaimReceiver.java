@@ -277,7 +277,8 @@ final class ClaimReceiver implements RaftGroupHandle.Listener, AutoCloseable {
     holding.forEach(
         (held, ref) -> {
           if (held.epoch() == lease.epoch()) {
-            builder.addHolding(ref);
+            // With the names of their lanes, the claims could exceed the size of a frame.
+            builder.addHolding(ref.toBuilder().clearZone().clearDomain());
           }
         });
     return builder.build();

@@ -12,6 +12,7 @@ import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.peer.DiskFullException;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.RatisProperties;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardSettings;
 import java.nio.file.Path;
@@ -286,6 +287,25 @@ class LeaderCallsTest {
       assertThat(receiver.held()).isEqualTo(1);
       receiver.onConfirmed(receiver.withClaim(outcome(1, OutcomeKind.DELIVERED), EPOCH), EPOCH);
       assertThat(receiver.held()).isZero();
+    }
+  }
+
+  @Test
+  void i13_a_node_with_many_claims_for_long_domains_can_subscribe() {
+    int claims = 100_000;
+    String domain = ("d".repeat(60) + ".").repeat(4) + "example";
+    FakePeerService leader = new FakePeerService(record -> DONE, (peer, credit) -> {});
+    try (ClaimReceiver receiver = receiver(leader)) {
+      for (int number = 1; number <= claims; number++) {
+        ClaimDeliveries.Builder one = claim(number, number).toBuilder();
+        one.getDeliveriesBuilder(0).setZone("default").setDomain(domain);
+        receiver.hold(one.build());
+      }
+      receiver.onLease(new NodeLease.Lease(1, EPOCH));
+      assertThat(leader.attached.getLast().getHoldingCount()).isEqualTo(claims);
+      // The limits of domains need room in the same frame.
+      assertThat(leader.attached.getLast().getSerializedSize())
+          .isLessThan(RatisProperties.APPEND_BYTES_MAX / 2);
     }
   }
 
