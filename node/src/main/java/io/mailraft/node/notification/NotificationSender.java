@@ -65,6 +65,9 @@ public final class NotificationSender implements AutoCloseable {
   /** Maximum number of notifications of a shard that are written at the same time. */
   private static final int PARALLEL = 16;
 
+  /** The same for all shards together (I13). Each one has up to 1 MiB in the heap. */
+  static final int WRITERS_MAX = 32;
+
   private static final Duration INTERVAL = Duration.ofMillis(200);
 
   /** Name in place of a listener, for the Received header and the timeline. */
@@ -152,7 +155,8 @@ public final class NotificationSender implements AutoCloseable {
     }
     boolean[] complete = {!due.isEmpty()};
     try (ExecutorService writers =
-        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("notification-", 0).factory())) {
+        Executors.newFixedThreadPool(
+            WRITERS_MAX, Thread.ofVirtual().name("notification-", 0).factory())) {
       for (OpenNotification one : due) {
         var _ =
             writers.submit(

@@ -52,7 +52,12 @@ public final class LoneQueue {
 
   /** Returns a started queue that delivers nothing. */
   public static Queue start(Path directory) throws Exception {
-    Queue queue = of(directory, new IdleHost());
+    return start(directory, 1);
+  }
+
+  /** Like {@link #start(Path)}, with a number of shards. */
+  public static Queue start(Path directory, int shards) throws Exception {
+    Queue queue = of(directory, new IdleHost(), shards);
     queue.start();
     queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     return queue;
@@ -60,12 +65,16 @@ public final class LoneQueue {
 
   /** Returns a queue that is not started and passes no claims to delivery. */
   public static Queue of(Path directory, Queue.Host host) throws IOException {
+    return of(directory, host, 1);
+  }
+
+  private static Queue of(Path directory, Queue.Host host, int shards) throws IOException {
     return new Queue(
         new QueueSettings(
             new NodeConfig("n1", directory, List.of()),
             new ClusterConfig(
                 "test",
-                1,
+                shards,
                 ClusterConfig.REPLICAS,
                 Map.of("n1", new HostPort("127.0.0.1", FreePorts.free(1).getFirst())),
                 Optional.empty(),

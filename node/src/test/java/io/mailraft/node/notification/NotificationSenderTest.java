@@ -1,0 +1,99 @@
+package io.mailraft.node.notification;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.config.ConfigLoader;
+import io.mailraft.node.admin.LoneQueue;
+import io.mailraft.node.submission.ZoneChooser;
+import io.mailraft.queue.DeliveryOrders.Action;
+import io.mailraft.queue.OwnerFilter;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueException;
+import io.mailraft.queue.Upload;
+import io.mailraft.router.RoutingRule;
+import io.mailraft.router.ZoneDecision;
+import io.mailraft.testkit.cluster.Await;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Notifications of several shards. */
+@Tag("slow")
+class NotificationSenderTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int SHARDS = 4;
+  private static final int MESSAGES = 80;
+
+  /** Time that each notification takes, so that they overlap. */
+  private static final Duration SLOW = Duration.ofMillis(500);
+
+  @Test
+  void i13_the_notifications_in_the_heap_do_not_grow_with_the_shards(@TempDir Path directory)
+      throws Exception {
+    AtomicInteger writing = new AtomicInteger();
+    AtomicInteger peak = new AtomicInteger();
+    ZoneChooser slow =
+        _ -> {
+          peak.accumulateAndGet(writing.incrementAndGet(), Math::max);
+          LockSupport.parkNanos(SLOW.toNanos());
+          writing.decrementAndGet();
+          return _ -> new ZoneDecision("default", RoutingRule.DEFAULT, "", List.of());
+        };
+    SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+    try (Queue queue = LoneQueue.start(directory, SHARDS);
+        NotificationSender sender =
+            new NotificationSender(
+                queue,
+                ConfigLoader.defaults(),
+                slow,
+                (_, _) -> false,
+                Optional::empty,
+                InstantSource.system(),
+                metrics)) {
+      Await.until(TIMEOUT, "the queue is ready", () -> queue.notReadyReason().isEmpty());
+      for (int i = 0; i < MESSAGES; i++) {
+        submitAndCancel(queue);
+      }
+      sender.start();
+      Await.until(
+          TIMEOUT,
+          "all notifications are stored",
+          () -> metrics.counter("mailraft.notifications", "about", "failed").count() == MESSAGES);
+    }
+    assertThat(peak.get()).isLessThanOrEqualTo(NotificationSender.WRITERS_MAX);
+  }
+
+  private static void submitAndCancel(Queue queue) throws QueueException {
+    try (Upload upload = queue.begin()) {
+      upload.write(ByteBuffer.wrap("Subject: x\r\n\r\ntext\r\n".getBytes(US_ASCII)));
+      upload.commit(
+          Envelope.newBuilder()
+              .setSender("shop@example.com")
+              .setNotify("FAILURE")
+              .setAcceptedMillis(upload.id().millis())
+              .build(),
+          List.of(
+              Recipient.newBuilder()
+                  .setSeq(1)
+                  .setAddress("ada@example.net")
+                  .setZone("default")
+                  .setDomain("example.net")
+                  .build()));
+      queue
+          .orders(OwnerFilter.ALL)
+          .order(Action.CANCEL_AND_NOTIFY, upload.id(), 0, "cancelled by the test", _ -> {});
+    }
+  }
+}
