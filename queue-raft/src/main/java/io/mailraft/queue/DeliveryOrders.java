@@ -184,7 +184,7 @@ public final class DeliveryOrders {
    * Applies an order like {@link #order(Action, MessageId, int, String)}, but keeps only one page
    * of deliveries in memory.
    *
-   * @param results receives the result for each delivery; must not block
+   * @param results receives the result for each delivery; may block only for a moment
    */
   public void order(Action action, MessageId id, int seq, String reason, Consumer<Changed> results)
       throws QueueException {
@@ -240,7 +240,7 @@ public final class DeliveryOrders {
    *
    * @param reason author of the change, at most 1,000 characters
    * @param results receives the result for each delivery, {@link Result#OTHER} if it is held or was
-   *     attempted; must not block
+   *     attempted; may block only for a moment
    * @throws QueueException if no majority committed the change before the timeout, or a node has an
    *     older version; some of the deliveries may have changed
    */

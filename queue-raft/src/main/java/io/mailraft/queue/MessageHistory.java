@@ -334,7 +334,7 @@ public final class MessageHistory {
   }
 
   private TimelineReader shard(int number) {
-    return new TimelineReader(group(number).view());
+    return new TimelineReader(browser.view(number));
   }
 
   private RaftGroupHandle group(int shard) {

@@ -740,7 +740,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   /** Returns read access to the messages that a filter includes. */
   public QueueBrowser browser(OwnerFilter filter) {
-    return new QueueBrowser(replicas, clock, filter);
+    return browser(filter, ReadMeter.NONE);
+  }
+
+  /** Like {@link #browser(OwnerFilter)}, for one thread whose reads a meter can delay. */
+  public QueueBrowser browser(OwnerFilter filter, ReadMeter meter) {
+    return new QueueBrowser(replicas, clock, filter, meter);
   }
 
   /** Returns the history of all messages. */
@@ -750,7 +755,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   /** Returns the history of the messages that a filter includes. */
   public MessageHistory history(OwnerFilter filter) {
-    return new MessageHistory(replicas, browser(filter), filter);
+    return history(filter, ReadMeter.NONE);
+  }
+
+  /** Like {@link #history(OwnerFilter)}, for one thread whose reads a meter can delay. */
+  public MessageHistory history(OwnerFilter filter, ReadMeter meter) {
+    return new MessageHistory(replicas, browser(filter, meter), filter);
   }
 
   /** Returns the health of this node's replicas. */

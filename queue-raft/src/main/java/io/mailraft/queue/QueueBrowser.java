@@ -11,6 +11,7 @@ import io.mailraft.queue.shard.PageBuilder;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
 import io.mailraft.queue.shard.TimelineReader;
+import io.mailraft.queue.store.ReadView;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -65,14 +66,16 @@ public final class QueueBrowser {
   private final NodeReplicas replicas;
   private final InstantSource clock;
   private final OwnerFilter filter;
+  private final ReadMeter meter;
 
   /**
    * @param filter selection of the messages that the caller may access
    */
-  QueueBrowser(NodeReplicas replicas, InstantSource clock, OwnerFilter filter) {
+  QueueBrowser(NodeReplicas replicas, InstantSource clock, OwnerFilter filter, ReadMeter meter) {
     this.replicas = replicas;
     this.clock = clock;
     this.filter = filter;
+    this.meter = meter;
   }
 
   /** Lists of deliveries. */
@@ -208,9 +211,7 @@ public final class QueueBrowser {
 
   /** Returns a message, open or ended; empty if its timeline was removed. */
   private Optional<StoredMessage> known(MessageId id) {
-    return new TimelineReader(group(replicas.shards().get(id.shard())).view())
-        .message(id)
-        .filter(this::includes);
+    return new TimelineReader(view(id.shard())).message(id).filter(this::includes);
   }
 
   /**
@@ -355,7 +356,12 @@ public final class QueueBrowser {
   }
 
   private ShardReader rows(Shard shard) {
-    return new ShardReader(group(shard).view());
+    return new ShardReader(view(shard.number()));
+  }
+
+  /** Returns the rows of a shard, for one call. */
+  ReadView view(int shard) {
+    return new MeteredView(replicas.groups().get(shard + 1).view(), meter);
   }
 
   private RaftGroupHandle group(Shard shard) {

@@ -7,11 +7,13 @@ import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.submission.ApiClient;
 import io.mailraft.node.http.submission.HttpSubmissionContext;
+import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.submission.RequestPreconditions;
 import io.mailraft.node.http.v1.IdempotencyKeyHeader;
 import io.mailraft.node.http.v1.MessageSubmitter;
 import io.mailraft.node.submission.HeapReservation;
+import io.mailraft.node.submission.Turn;
 import io.mailraft.queue.DeliveryOrders;
 import io.mailraft.queue.ListedDelivery;
 import io.mailraft.queue.MessageHistory;
@@ -63,7 +65,10 @@ final class EmailEndpoints {
     MessageId id = id(exchange);
     MessageSummary message =
         history.message(id).orElseThrow(() -> QueueAccess.notFound(id.toString()));
-    List<ListedDelivery> deliveries = history.deliveries(id, 1, MessageHistory.PAGE_MAX);
+    List<ListedDelivery> deliveries;
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      deliveries = access.history(exchange, read).deliveries(id, 1, MessageHistory.PAGE_MAX);
+    }
     exchange.hold(deliveries, listed -> listed.delivery().getSerializedSize());
     exchange.jsonStream(json -> write(json, message, deliveries));
   }
@@ -159,6 +164,7 @@ final class EmailEndpoints {
     }
     String client = ApiClient.of(exchange, context.trusted()).describe();
     Set<DeliveryOrders.Result> results = EnumSet.noneOf(DeliveryOrders.Result.class);
+    Turn turn = new Turn();
     access
         .orders(exchange)
         .order(
@@ -166,7 +172,11 @@ final class EmailEndpoints {
             id,
             0,
             "cancelled by " + client,
-            row -> results.add(row.result()));
+            row -> {
+              // An order that changes nothing never waits for the log.
+              turn.spend(row.row().delivery().getSerializedSize());
+              results.add(row.result());
+            });
     if (!results.contains(DeliveryOrders.Result.DONE)) {
       throw new ApiException(
           HttpStatus.CONFLICT,

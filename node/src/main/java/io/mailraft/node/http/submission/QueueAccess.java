@@ -31,6 +31,7 @@ public final class QueueAccess {
   private final HttpConfig listener;
   private final boolean accounts;
   private final CursorCipher cursors;
+  private final LongReads longReads = new LongReads();
 
   /**
    * @param listener settings with the rights of clients without an account
@@ -120,6 +121,21 @@ public final class QueueAccess {
     return queue.browser(filter(exchange, AccessRight.READ));
   }
 
+  /** Like {@link #browser(HttpCall)}, for calls that can read many rows. */
+  public QueueBrowser browser(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.browser(filter(exchange, AccessRight.READ), read);
+  }
+
+  /** Begins reads that wait for their turn if they are long. */
+  public LongReads.Read beginRead(HttpCall exchange) {
+    return longReads.begin(exchange.clientName());
+  }
+
+  /** Like {@link #history(HttpCall)}, for calls that can read many rows. */
+  public MessageHistory history(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.history(filter(exchange, AccessRight.READ), read);
+  }
+
   /** Returns a view of the history with the messages that the client may read. */
   public MessageHistory history(HttpCall exchange) throws ApiException {
     return queue.history(filter(exchange, AccessRight.READ));
@@ -141,6 +157,11 @@ public final class QueueAccess {
       throw lacks(account.get(), AccessRight.OPERATE);
     }
     return queue.browser(filter(exchange, AccessRight.OPERATE));
+  }
+
+  /** Returns a view with the messages that the client may change, for reads of many rows. */
+  public QueueBrowser operable(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.browser(filter(exchange, AccessRight.OPERATE), read);
   }
 
   /**

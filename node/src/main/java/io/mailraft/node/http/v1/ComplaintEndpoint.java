@@ -7,6 +7,7 @@ import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.submission.HttpSubmissionContext;
+import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.submission.RequestPreconditions;
 import io.mailraft.node.json.JsonInputException;
@@ -20,6 +21,7 @@ import io.mailraft.queue.ListedDelivery;
 import io.mailraft.queue.MessageHistory;
 import io.mailraft.queue.MessageId;
 import io.mailraft.queue.MessageSummary;
+import io.mailraft.queue.QueueBrowser;
 import io.mailraft.queue.QueueException;
 import java.io.IOException;
 import java.util.List;
@@ -63,7 +65,7 @@ final class ComplaintEndpoint implements BlockingCalls.Call {
       throw QueueAccess.notFound(text);
     }
     ListedDelivery delivery =
-        find(history, message.get().id(), complaint.recipient())
+        find(exchange, message.get().id(), complaint.recipient())
             .orElseThrow(
                 () ->
                     notFound(
@@ -113,19 +115,26 @@ final class ComplaintEndpoint implements BlockingCalls.Call {
     return new Complaint(recipient, reason);
   }
 
+  private Optional<ListedDelivery> find(HttpCall exchange, MessageId id, String recipient)
+      throws ApiException {
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      return find(access.operable(exchange, read), id, recipient);
+    }
+  }
+
   private static Optional<ListedDelivery> find(
-      MessageHistory history, MessageId id, String recipient) {
+      QueueBrowser browser, MessageId id, String recipient) {
     int next = 1;
     List<ListedDelivery> page;
     do {
-      page = history.deliveries(id, next, MessageHistory.PAGE_MAX);
+      page = browser.deliveries(id, next, QueueBrowser.PAGE_MAX);
       for (ListedDelivery delivery : page) {
         if (AsciiCase.equal(delivery.delivery().getAddress(), recipient)) {
           return Optional.of(delivery);
         }
       }
       next = page.isEmpty() ? next : page.getLast().seq() + 1;
-    } while (page.size() == MessageHistory.PAGE_MAX);
+    } while (page.size() == QueueBrowser.PAGE_MAX);
     return Optional.empty();
   }
 }

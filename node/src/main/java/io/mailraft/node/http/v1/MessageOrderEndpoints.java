@@ -7,6 +7,7 @@ import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.submission.ApiClient;
 import io.mailraft.node.http.submission.HttpSubmissionContext;
+import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.submission.RequestPreconditions;
 import io.mailraft.node.json.JsonInputException;
@@ -14,6 +15,7 @@ import io.mailraft.node.json.JsonReader;
 import io.mailraft.node.submission.HeapReservation;
 import io.mailraft.node.submission.Spool;
 import io.mailraft.node.submission.SpoolFile;
+import io.mailraft.node.submission.Turn;
 import io.mailraft.queue.DeliveryOrders.Action;
 import io.mailraft.queue.DeliveryOrders.Changed;
 import io.mailraft.queue.DeliveryOrders.Result;
@@ -74,7 +76,7 @@ final class MessageOrderEndpoints {
   void retry(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
     MessageId id = find(exchange);
-    if (!access.canRelease(exchange) && hasHeld(access.operable(exchange, id), id)) {
+    if (!access.canRelease(exchange) && hasHeld(exchange, id)) {
       throw held();
     }
     // A delivery that is being sent already needs no change.
@@ -88,6 +90,7 @@ final class MessageOrderEndpoints {
   /** Summary of the results of an order. The results themselves can be too many for the heap. */
   private static final class Tally {
     private final Set<Result> successful;
+    private final Turn turn = new Turn();
     private long changed;
     private long unchanged;
     private boolean anyClaimed;
@@ -102,6 +105,8 @@ final class MessageOrderEndpoints {
     }
 
     void add(Changed delivery) {
+      // An order that changes nothing never waits for the log.
+      turn.spend(delivery.row().delivery().getSerializedSize());
       if (successful.contains(delivery.result())) {
         changed++;
       } else {
@@ -161,6 +166,12 @@ final class MessageOrderEndpoints {
         sendAt.orElseThrow(
             () -> JsonInputException.field("sendAt", "is missing; example: 2026-01-31T08:00:00Z"));
     return given.isBefore(now) ? now : given;
+  }
+
+  private boolean hasHeld(HttpCall exchange, MessageId id) throws ApiException {
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      return hasHeld(access.operable(exchange, read), id);
+    }
   }
 
   private static boolean hasHeld(QueueBrowser browser, MessageId id) {

@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
+import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
@@ -75,8 +76,8 @@ final class QueuedEndpoint implements BlockingCalls.Call {
   private DeliveryPage page(HttpCall exchange, State state, String zone) throws IOException {
     int limit = PageParameters.limit(exchange);
     String start = position(exchange.query("start").orElse(""));
-    try {
-      return access.browser(exchange).page(state, zone, start, limit);
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      return access.browser(exchange, read).page(state, zone, start, limit);
     } catch (IllegalArgumentException e) {
       throw new JsonInputException(Fault.INVALID_PARAMETER, String.valueOf(e.getMessage()), e);
     }

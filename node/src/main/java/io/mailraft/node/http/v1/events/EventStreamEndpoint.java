@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.MediaType;
 import io.mailraft.api.EventNames;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
+import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.v1.QueryParameters;
 import io.mailraft.node.json.JsonInputException;
@@ -56,7 +57,13 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
 
   @Override
   public void serve(HttpCall exchange) throws IOException, QueueException {
-    MessageHistory history = access.history(exchange);
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      serve(exchange, read);
+    }
+  }
+
+  private void serve(HttpCall exchange, LongReads.Read read) throws IOException, QueueException {
+    MessageHistory history = access.history(exchange, read);
     try (EventStream stream = history.follow(startCursor(exchange, history));
         OutputStream out = exchange.stream(EVENTS, OptionalLong.empty())) {
       write(out, PREAMBLE);
@@ -68,6 +75,7 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
         StreamPage page =
             stream.next(
                 PAGE_SIZE, left.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? left : KEEP_ALIVE_INTERVAL);
+        read.endPage();
         if (!exchange.isLoginValid()) {
           return; // The client reconnects, and its credentials are checked again.
         }

@@ -5,6 +5,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.HttpCall;
+import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.v1.QueryParameters;
 import io.mailraft.node.json.JsonInputException;
@@ -51,9 +52,11 @@ final class MessageEndpoints {
 
   void events(HttpCall exchange) throws IOException {
     QueryParameters parameters = QueryParameters.of(exchange, "cursor", "limit");
-    MessageHistory history = access.history(exchange);
-    MessageSummary message = find(exchange, history);
-    EventPage page = page(message, parameters, history);
+    MessageSummary message = find(exchange, access.history(exchange));
+    EventPage page;
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      page = page(message, parameters, access.history(exchange, read));
+    }
     exchange.hold(
         page.events(), event -> event.what().getSerializedSize() + event.recipient().length());
     exchange.jsonStream(
@@ -85,10 +88,13 @@ final class MessageEndpoints {
 
   void search(HttpCall exchange) throws IOException {
     SearchParameters parameters = new SearchParameters(exchange);
-    MessagePage page =
-        access
-            .history(exchange)
-            .search(parameters.query(), parameters.cursor(access.cursors()), parameters.limit());
+    MessagePage page;
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      page =
+          access
+              .history(exchange, read)
+              .search(parameters.query(), parameters.cursor(access.cursors()), parameters.limit());
+    }
     exchange.hold(
         page.messages(),
         match ->
