@@ -62,6 +62,7 @@ public final class FakeDnsServer implements AutoCloseable {
   private final Map<Name, Failure> failures = new ConcurrentHashMap<>();
   private final Map<Name, AtomicInteger> queries = new ConcurrentHashMap<>();
   private final Set<Name> signed = ConcurrentHashMap.newKeySet();
+  private final List<Record> authorities = new CopyOnWriteArrayList<>();
   private volatile long ttlSeconds = 300;
 
   private FakeDnsServer(DatagramSocket udp, ServerSocket tcp) {
@@ -155,6 +156,12 @@ public final class FakeDnsServer implements AutoCloseable {
     for (String name : names) {
       signed.add(name(name));
     }
+    return this;
+  }
+
+  /** Adds a record to the authority section of all answers. */
+  public FakeDnsServer authority(Record record) {
+    authorities.add(record);
     return this;
   }
 
@@ -269,6 +276,7 @@ public final class FakeDnsServer implements AutoCloseable {
       return Optional.of(answer);
     }
     answer.addRecord(question, Section.QUESTION);
+    authorities.forEach(record -> answer.addRecord(record, Section.AUTHORITY));
     Name name = question.getName().canonicalize();
     queries.computeIfAbsent(name, n -> new AtomicInteger()).incrementAndGet();
     if (query.getHeader().getFlag(Flags.AD) && isSigned(name)) {

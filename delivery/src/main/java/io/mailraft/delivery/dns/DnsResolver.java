@@ -24,6 +24,8 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.xbill.DNS.ExtendedResolver;
+import org.xbill.DNS.NSEC3Record;
+import org.xbill.DNS.NSECRecord;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
@@ -67,6 +69,9 @@ public final class DnsResolver {
   /** Each string of a TXT record is an array, also an empty one. */
   private static final int STRING_BYTES = 32;
 
+  /** Each type in the bitmap of an NSEC record is an entry of a tree. */
+  private static final int TYPE_BYTES = 56;
+
   private static final int ROUNDS_MAX = 2;
 
   /** Limit of the optional lookups in progress. Each of them needs a socket. */
@@ -106,6 +111,10 @@ public final class DnsResolver {
   private final HostsFileParser hostsFile = new HostsFileParser();
   private final AsyncCache<Question, Answer> answers;
   private final Semaphore optionalLookups = new Semaphore(OPTIONAL_LOOKUPS_MAX);
+
+  /** Memory for large answers that wait for their validation, in bytes. */
+  private final Semaphore validationMemory = new Semaphore((int) CACHE_BYTES_MAX);
+
   private final boolean validates;
   private final boolean trusted;
   private final String servers;
@@ -120,6 +129,7 @@ public final class DnsResolver {
     for (InetSocketAddress address : addresses) {
       SimpleResolver one = new SimpleResolver(address);
       one.setTimeout(config.timeout());
+      one.setIoClientFactory(new AnswerScreen());
       resolvers.add(one);
     }
     ExtendedResolver all = new LimitingResolver(resolvers);
@@ -285,7 +295,7 @@ public final class DnsResolver {
       return CompletableFuture.completedFuture(new Answer.NoName());
     }
     AuthenticationRecorder recorder = new AuthenticationRecorder(resolver);
-    ValidationBudget budget = new ValidationBudget(executor);
+    ValidationBudget budget = new ValidationBudget(executor, validationMemory);
     LookupSession.LookupSessionBuilder session =
         LookupSession.builder().resolver(recorder).executor(validates ? budget : executor);
     if (question.hostsFile()) {
@@ -296,7 +306,8 @@ public final class DnsResolver {
         .lookupAsync(name, question.type())
         .thenApply(result -> answer(result, question.type(), recorder.authenticated()))
         .exceptionally(e -> failed(question, e))
-        .thenApply(answer -> budget.failure().map(e -> failed(question, e)).orElse(answer));
+        .thenApply(answer -> budget.failure().map(e -> failed(question, e)).orElse(answer))
+        .whenComplete((answer, thrown) -> budget.release());
   }
 
   private Answer answer(LookupResult result, int type, boolean authenticated) {
@@ -318,12 +329,20 @@ public final class DnsResolver {
             : 0);
   }
 
-  private static int recordBytes(Record record) {
+  /** Returns the approximate heap use of a record. */
+  static int recordBytes(Record record) {
+    int types =
+        switch (record) {
+          case NSECRecord next -> next.getTypes().length;
+          case NSEC3Record next -> next.getTypes().length;
+          default -> 0;
+        };
     int strings = record instanceof TXTRecord text ? text.getStringsAsByteArrays().size() : 0;
     return RECORD_BYTES
         + record.getName().length()
         + record.rdataToWireCanonical().length
-        + strings * STRING_BYTES;
+        + strings * STRING_BYTES
+        + types * TYPE_BYTES;
   }
 
   private static Answer failed(Question question, Throwable thrown) {

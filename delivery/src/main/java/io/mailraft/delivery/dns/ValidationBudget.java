@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.xbill.DNS.DNSKEYRecord;
 import org.xbill.DNS.DNSSEC;
@@ -29,6 +30,10 @@ final class ValidationBudget implements Executor {
   private static final int KEY_BYTES_MAX = 12 << 10;
   private static final int SAME_TAG_MAX = 2;
   private static final int EXPONENT_BYTES_MAX = 8;
+
+  /** Heap that the answers of a lookup can use without the shared memory. */
+  private static final int OWN_BYTES = 16 << 10;
+
   private static final List<Integer> RSA =
       List.of(
           DNSSEC.Algorithm.RSAMD5,
@@ -38,10 +43,19 @@ final class ValidationBudget implements Executor {
           DNSSEC.Algorithm.RSASHA512);
 
   private final Executor executor;
+  private final Semaphore sharedBytes;
+  private int ownBytesLeft = OWN_BYTES;
+  private int reservedBytes;
+  private boolean released;
   private long signatures;
   private volatile Optional<Throwable> failure = Optional.empty();
 
-  ValidationBudget(Executor executor) {
+  /**
+   * @param sharedBytes memory of all lookups, because answers stay in the heap until their keys
+   *     arrive
+   */
+  ValidationBudget(Executor executor, Semaphore sharedBytes) {
+    this.sharedBytes = sharedBytes;
     this.executor = executor;
   }
 
@@ -82,7 +96,28 @@ final class ValidationBudget implements Executor {
     if (records.stream().anyMatch(DNSKEYRecord.class::isInstance)) {
       checkKeys(records);
     }
+    reserve(
+        Stream.of(Section.ANSWER, Section.AUTHORITY, Section.ADDITIONAL)
+            .flatMap(section -> answer.getSection(section).stream())
+            .mapToInt(DnsResolver::recordBytes)
+            .sum());
     return answer;
+  }
+
+  private void reserve(int bytes) {
+    int shared = Math.max(0, bytes - ownBytesLeft);
+    if (released || !sharedBytes.tryAcquire(shared)) {
+      throw exceeded("too many large answers wait for their validation");
+    }
+    ownBytesLeft -= bytes - shared;
+    reservedBytes += shared;
+  }
+
+  /** Frees the shared memory at the end of the lookup. */
+  synchronized void release() {
+    released = true;
+    sharedBytes.release(reservedBytes);
+    reservedBytes = 0;
   }
 
   private static void checkKeys(List<Record> records) {

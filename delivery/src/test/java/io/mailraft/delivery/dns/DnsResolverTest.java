@@ -5,23 +5,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.DnsConfig;
 import io.mailraft.config.HostPort;
 import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.ARecord;
 import org.xbill.DNS.DClass;
+import org.xbill.DNS.HIPRecord;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.NSEC3Record;
+import org.xbill.DNS.NSECRecord;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.Type;
+import org.xbill.DNS.UNKRecord;
 
 final class DnsResolverTest {
   private static DnsResolver resolver(FakeDnsServer server) {
@@ -142,6 +151,73 @@ final class DnsResolverTest {
       assertThat(DnsResolver.heapBytes(resolver(server).lookup("example.com", Type.TXT).join()))
           .as("an empty array and its reference need 20 bytes")
           .isGreaterThan(20 * LimitingResolver.STRINGS_MAX);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Type.NSEC, Type.NSEC3})
+  void i13_an_answer_with_very_many_types_in_its_bitmaps_is_refused(int type) throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      Name name = Name.fromString("example.com.");
+      int[] types = IntStream.range(300, 5_000).toArray();
+      server.address("example.com", "192.0.2.1");
+      server.authority(
+          type == Type.NSEC
+              ? new NSECRecord(name, DClass.IN, 60, name, types)
+              : new NSEC3Record(name, DClass.IN, 60, 1, 0, 0, new byte[4], new byte[20], types));
+      assertThat(resolver(server).lookup("example.com", Type.A).join())
+          .isInstanceOfSatisfying(
+              DnsResolver.Answer.Failed.class,
+              failed -> assertThat(failed.detail()).contains("too many types"));
+    }
+  }
+
+  @Test
+  void i13_records_that_no_lookup_needs_stay_bytes() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      Name name = Name.fromString("example.com.");
+      server.address("example.com", "192.0.2.1");
+      server.authority(
+          new HIPRecord(
+              name, DClass.IN, 60, new byte[16], 2, new byte[8], Collections.nCopies(500, name)));
+      SimpleResolver one = new SimpleResolver(SmtpSink.loopback(server.port()));
+      one.setIoClientFactory(new AnswerScreen());
+      Message answer = one.send(Message.newQuery(Record.newRecord(name, Type.A, DClass.IN)));
+      assertThat(answer.getSection(Section.ANSWER)).singleElement().isInstanceOf(ARecord.class);
+      assertThat(answer.getSection(Section.AUTHORITY))
+          .singleElement()
+          .isInstanceOf(UNKRecord.class);
+    }
+  }
+
+  @Tag("slow")
+  @Test
+  void i13_large_answers_that_wait_for_their_keys_share_limited_memory() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      Duration timeout = Duration.ofSeconds(20);
+      DnsResolver resolver =
+          new DnsResolver(
+              new DnsConfig(
+                  List.of(new HostPort("127.0.0.1", server.port())),
+                  timeout,
+                  false,
+                  true,
+                  List.of("example. IN DS 1 13 2 " + "00".repeat(32))),
+              Runnable::run);
+      server.silent("example").txt("large.example", "x".repeat(60_000));
+      List<CompletableFuture<DnsResolver.Answer>> lookups = new ArrayList<>();
+      for (int i = 1; i <= 800; i++) {
+        String name = i + ".example";
+        server.cname(name, "large.example");
+        lookups.add(resolver.lookup(name, Type.TXT));
+        if (i % 50 == 0) {
+          Await.until(timeout, "query over TCP", () -> server.queries(name) > 1);
+        }
+      }
+      assertThat(lookups.getLast().join())
+          .isInstanceOfSatisfying(
+              DnsResolver.Answer.Failed.class,
+              failed -> assertThat(failed.detail()).contains("too many large answers"));
     }
   }
 
