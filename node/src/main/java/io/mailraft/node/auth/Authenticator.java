@@ -21,11 +21,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -51,9 +49,6 @@ public final class Authenticator implements AutoCloseable {
   private static final String HOOK = "hook ";
   private static final int CACHED_MAX = 100_000;
 
-  /** Queue length of the password checks. One check takes about ten milliseconds. */
-  private static final int CHECKS_WAITING_MAX = 1000;
-
   /**
    * Time after which a throttled login is answered. The delay slows guessing down and hides whether
    * the password was checked.
@@ -73,7 +68,7 @@ public final class Authenticator implements AutoCloseable {
   private final LoginLimiter limiter;
   private final AsyncCache<ByteBuffer, AuthResult> results;
   private final Semaphore delayedAnswers = new Semaphore(DELAYED_ANSWERS_MAX);
-  private final ThreadPoolExecutor checks;
+  private final PasswordChecks checks;
   private final SecretKeySpec key;
   private final PasswordHash defaultDummyHash;
 
@@ -120,15 +115,7 @@ public final class Authenticator implements AutoCloseable {
             .expireAfterWrite(config.remember())
             .ticker(nanoTime::getAsLong)
             .buildAsync();
-    this.checks =
-        new ThreadPoolExecutor(
-            config.checksAtOnce(),
-            config.checksAtOnce(),
-            1,
-            TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(CHECKS_WAITING_MAX),
-            Thread.ofPlatform().daemon().name("password-check-", 0).factory());
-    this.checks.allowCoreThreadTimeOut(true);
+    this.checks = new PasswordChecks(config.checksAtOnce());
     if (config.usersFile().isPresent()) {
       Path file = config.usersFile().get();
       UsersFile read = new UsersFile(file);
@@ -276,7 +263,7 @@ public final class Authenticator implements AutoCloseable {
     }
     CompletableFuture<AuthResult> found;
     try {
-      found = verify(credentials, client, transport);
+      found = verify(credentials, client, transport, login.rank());
     } catch (RejectedExecutionException e) {
       LOG.warn("password check rejected: queue full or node stopping: {}", e.getMessage());
       found = CompletableFuture.completedFuture(new AuthResult.Unavailable());
@@ -360,7 +347,7 @@ public final class Authenticator implements AutoCloseable {
   }
 
   private CompletableFuture<AuthResult> verify(
-      Credentials credentials, InetAddress client, Transport transport) {
+      Credentials credentials, InetAddress client, Transport transport, PasswordChecks.Rank rank) {
     if (!cluster.isReady()) {
       return CompletableFuture.completedFuture(new AuthResult.Unavailable());
     }
@@ -387,7 +374,7 @@ public final class Authenticator implements AutoCloseable {
               ? new AuthResult.Accepted(account.orElseThrow().account())
               : new AuthResult.Denied();
         },
-        checks);
+        checks.line(rank));
   }
 
   private AuthResult verify(ApiKey key, Credentials credentials) {
@@ -523,7 +510,7 @@ public final class Authenticator implements AutoCloseable {
 
   @Override
   public void close() {
-    checks.shutdownNow();
+    checks.close();
     lastLogins.close();
     hook.ifPresent(AuthHook::close);
   }

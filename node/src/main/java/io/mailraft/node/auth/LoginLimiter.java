@@ -94,6 +94,7 @@ final class LoginLimiter {
     private boolean takesTurn;
 
     private boolean limitReached;
+    private PasswordChecks.Rank rank = PasswordChecks.Rank.FAILED;
 
     private Login(Pair pair) {
       this.pair = pair;
@@ -106,6 +107,18 @@ final class LoginLimiter {
           Math.max(clients.waitNanos(pair.client), accountLimiter.waitNanos(pair.account));
       boolean isKnown = pastLogins.getIfPresent(pair) != null;
       waitNanos = Math.max(pairs.waitNanos(pair), isKnown ? 0 : sharedNanos);
+      if (isKnown && pairs.failures(pair) == 0) {
+        rank = PasswordChecks.Rank.KNOWN;
+      } else if (clients.failures(pair.client) == 0 && pairs.failures(pair) == 0) {
+        rank = PasswordChecks.Rank.NEW;
+      } else {
+        rank = PasswordChecks.Rank.FAILED;
+      }
+    }
+
+    /** Returns the line in which the password waits for its check. */
+    PasswordChecks.Rank rank() {
+      return rank;
     }
 
     /** Returns whether the login must wait. Then even cached logins must not be read. */

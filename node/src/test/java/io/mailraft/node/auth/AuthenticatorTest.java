@@ -487,6 +487,24 @@ class AuthenticatorTest {
   }
 
   @Test
+  void i13_guesses_from_many_addresses_do_not_keep_other_clients_out() throws Exception {
+    Files.writeString(users(), "alice:" + ARGON2ID + "\n");
+    Authenticator authenticator = byFile();
+    assertThat(ask(authenticator, "alice", "password")).isEqualTo(admitted("alice"));
+    pass(Duration.ofMinutes(1));
+    List<CompletableFuture<AuthResult>> guesses = new ArrayList<>();
+    for (int i = 0; i < 1200; i++) {
+      InetAddress stranger = InetAddress.ofLiteral("198.51.100." + i % 20);
+      guesses.add(
+          authenticator.authenticate(new Password("name" + i, "x"), stranger, Transport.SMTP));
+    }
+    Password right = new Password("alice", "password");
+    assertThat(ask(authenticator, right, HERE)).as("known").isEqualTo(admitted("alice"));
+    assertThat(ask(authenticator, right, THERE)).as("new").isEqualTo(admitted("alice"));
+    assertThat(guesses.get(900)).isNotDone();
+  }
+
+  @Test
   void wrong_passwords_of_one_account_do_not_slow_down_others_of_the_client() throws Exception {
     Authenticator authenticator = limited(rightIsRight(), 3, 100);
     for (int round = 0; round < 50; round++) {
