@@ -8,6 +8,7 @@ import io.mailraft.delivery.tls.StsPolicyStore;
 import io.mailraft.queue.KeyValueStore;
 import io.mailraft.queue.QueueException;
 import io.mailraft.queue.control.KeyValueTable;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -29,8 +30,8 @@ final class ReplicatedStsPolicies implements StsPolicyStore {
   /** Stored policies above which this node stores no others. They stay in its memory. */
   private static final int POLICIES_MAX = 200_000;
 
-  /** Length above which a policy is not stored. Usual ones have a few hundred characters. */
-  private static final int POLICY_CHARS_MAX = 8 << 10;
+  /** Length above which a policy is not stored. Usual ones have a few hundred bytes. */
+  private static final int POLICY_BYTES_MAX = 8 << 10;
 
   private static final Duration CLEANED_EVERY = Duration.ofDays(1);
 
@@ -66,7 +67,7 @@ final class ReplicatedStsPolicies implements StsPolicyStore {
   public void write(String domain, Stored policy) {
     try {
       removeExpired();
-      if (policy.text().length() > POLICY_CHARS_MAX || !reserve()) {
+      if (policy.text().getBytes(StandardCharsets.UTF_8).length > POLICY_BYTES_MAX || !reserve()) {
         return;
       }
       store

@@ -61,6 +61,9 @@ final class ReplicatedStsPoliciesTest {
       String text = POLICY.formatted(86_400) + "x: y\n".repeat(2_000);
       policies.write("long.example", new Stored("4d", text, now));
       assertThat(policies.read("long.example")).as("a policy of 10 kB").isEmpty();
+      String wide = POLICY.formatted(86_400) + "x: " + "€".repeat(4_000);
+      policies.write("wide.example", new Stored("5e", wide, now));
+      assertThat(policies.read("wide.example").isPresent()).as("a policy of 12 kB").isFalse();
 
       now = now.plus(Duration.ofDays(2));
       policies.write("new.example", new Stored("3c", POLICY.formatted(60), now));

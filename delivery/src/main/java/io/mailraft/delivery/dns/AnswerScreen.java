@@ -8,7 +8,6 @@ import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.xbill.DNS.Header;
-import org.xbill.DNS.Message;
 import org.xbill.DNS.Type;
 import org.xbill.DNS.io.DefaultIoClientFactory;
 import org.xbill.DNS.io.IoClientFactory;
@@ -52,7 +51,7 @@ final class AnswerScreen implements IoClientFactory {
         clients
             .createOrGetTcpClient()
             .sendAndReceiveTcp(local, remote, query, data, timeout)
-            .thenApply(answer -> screen(query, answer));
+            .thenApply(answer -> screen(answer, query.getQuestion().getType()));
   }
 
   @Override
@@ -61,15 +60,16 @@ final class AnswerScreen implements IoClientFactory {
         clients
             .createOrGetUdpClient()
             .sendAndReceiveUdp(local, remote, query, data, max, timeout)
-            .thenApply(answer -> screen(query, answer));
+            .thenApply(answer -> screen(answer, query.getQuestion().getType()));
   }
 
-  private static byte[] screen(Message query, byte[] answer) {
+  /** Returns the answer to a question of this type, changed in place. */
+  static byte[] screen(byte[] answer, int asked) {
     try {
-      screenRecords(ByteBuffer.wrap(answer), query.getQuestion().getType());
+      screenRecords(ByteBuffer.wrap(answer), asked);
     } catch (BufferUnderflowException e) {
       // The parser stops at the same record, and knows whether the answer may be incomplete.
-      LOG.debug("DNS answer ends within a record question={}", query.getQuestion(), e);
+      LOG.debug("DNS answer ends within a record", e);
     }
     return answer;
   }

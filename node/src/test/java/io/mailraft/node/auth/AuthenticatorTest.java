@@ -20,6 +20,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -488,7 +489,7 @@ class AuthenticatorTest {
 
   @Test
   void i13_guesses_from_many_addresses_do_not_keep_other_clients_out() throws Exception {
-    Files.writeString(users(), "alice:" + ARGON2ID + "\n");
+    Files.writeString(users(), "alice:" + PasswordHash.make("password", new SecureRandom()) + "\n");
     Authenticator authenticator = byFile();
     assertThat(ask(authenticator, "alice", "password")).isEqualTo(admitted("alice"));
     pass(Duration.ofMinutes(1));

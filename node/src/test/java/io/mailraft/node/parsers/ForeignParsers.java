@@ -22,6 +22,7 @@ import io.mailraft.delivery.UnsendableContentException;
 import io.mailraft.delivery.content.BodyScanner;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.delivery.dns.DnsParsers;
 import io.mailraft.delivery.mime.BodyLimits;
 import io.mailraft.delivery.mime.HeaderEditor;
 import io.mailraft.delivery.mime.HeaderFields;
@@ -73,6 +74,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.mozilla.javascript.EvaluatorException;
 
@@ -707,6 +709,13 @@ final class ForeignParsers {
                 "\0\0\0\0\u007f\0\0\0\0\0\0\0«\0\0\1\0\1»",
                 "\0\0\0\0\0\1\0\0\0\0\0\0«\1a»",
                 "\0\0\0\0\0\0\u007f\0\0\0\0\0«\0\0\20\0\1\0\0\0\0\0\2\1a»"),
+        ofBytes("dns-screen", DnsParsers::screen)
+            .covers("AnswerScreen")
+            .refusesWith(CompletionException.class)
+            .example("\0".repeat(12))
+            .shapes(
+                "\0\0\0\0\0\1\0\0\0\0\0\0«\1a»",
+                "\0\0\0\0\0\0\177\0\0\0\0\0«\0\0\57\0\1\0\0\0\0\0\1\0»"),
         ofText("spf", CheckParsers::spf)
             .covers("SpfRecord SpfMacros SpfEvaluation")
             .example("v=spf1 ip6:2001:db8::/32 exists:%{ir}.%{d2}.example mx/24 -all")
