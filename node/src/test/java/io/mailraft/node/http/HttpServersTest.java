@@ -25,6 +25,9 @@ import io.mailraft.node.auth.ListenerSecurity;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -49,6 +52,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -111,6 +115,53 @@ class HttpServersTest {
                   .build(),
               HttpResponse.BodyHandlers.discarding())
           .statusCode();
+    }
+  }
+
+  /** The watchdog takes a long turn of an event loop for a stall of the node. */
+  @Test
+  void i13_an_event_loop_reads_little_of_one_connection_before_it_serves_others() throws Exception {
+    AtomicInteger longestTurn = new AtomicInteger();
+    class TurnMeter extends ChannelInboundHandlerAdapter {
+      private int bytes;
+
+      @Override
+      public void channelRead(ChannelHandlerContext context, Object message) {
+        bytes += ((ByteBuf) message).readableBytes();
+        longestTurn.accumulateAndGet(bytes, Math::max);
+        context.fireChannelRead(message);
+      }
+
+      @Override
+      public void channelReadComplete(ChannelHandlerContext context) {
+        bytes = 0;
+        context.fireChannelReadComplete();
+      }
+    }
+    try (HttpServers servers =
+            open(
+                routes ->
+                    routes
+                        .childChannelPipelineCustomizer(
+                            pipeline -> pipeline.addFirst(new TurnMeter()))
+                        .service(
+                            "/upload",
+                            (_, request) ->
+                                com.linecorp.armeria.common.HttpResponse.of(
+                                    request
+                                        .aggregate()
+                                        .thenApply(
+                                            _ ->
+                                                com.linecorp.armeria.common.HttpResponse.of(
+                                                    200)))));
+        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      String head = "POST /upload HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000\r\n\r\n";
+      socket
+          .getOutputStream()
+          .write((head + "x".repeat(1_000_000)).getBytes(StandardCharsets.US_ASCII));
+      assertThat(socket.getInputStream().readNBytes(12)).asString().endsWith("200");
+      assertThat(longestTurn.get()).isBetween(1, 8 << 10);
     }
   }
 
