@@ -34,15 +34,24 @@ class ThrottledClusterTest {
     System.err.println("seed " + seed + " (repeat with -Dmailraft.seed=" + seed + ")");
     Random random = new Random(seed);
     try (ZoneRun run = ZoneRun.start(3, document())) {
+      int queued = (kills * 15 + 40) * RATE;
+      NodeProcess first = run.cluster.nodes().getFirst();
+      // Otherwise, a busy machine delivers all mail before the last of it is queued.
+      CommandResult.expect(0, first, "suspend", "--zone", "default", "--reason", "test");
       for (int n = 0; n < DOMAINS; n++) {
-        run.queue("d" + n + ".example", (kills * 15 + 40) * RATE);
+        run.queue("d" + n + ".example", queued);
       }
+      CommandResult.expect(0, first, "resume", "--zone", "default", "--reason", "test");
+      Await.until(
+          ClusterRun.TIMEOUT, "the throttle applies", () -> run.arrived("d0.example") > BURST);
       for (int kill = 0; kill < kills; kill++) {
         NodeProcess leader = run.cluster.awaitLeader("control", ClusterRun.TIMEOUT);
         List<NodeProcess> nodes = run.cluster.nodes();
         NodeProcess target = kill % 2 == 0 ? leader : nodes.get(random.nextInt(nodes.size()));
         target.kill();
         int before = run.arrived("d0.example");
+        // A restart can take so long that all earlier mail has left.
+        run.queue("d0.example", 2 * RATE);
         Await.until(
             ClusterRun.TIMEOUT,
             "the other nodes continue without " + target.id(),
@@ -50,6 +59,7 @@ class ThrottledClusterTest {
         target.start();
         run.cluster.awaitReady(target, ClusterRun.TIMEOUT);
         int then = run.arrived("d1.example");
+        run.queue("d1.example", 2 * RATE);
         Await.until(
             ClusterRun.TIMEOUT,
             "all nodes deliver",
@@ -57,6 +67,11 @@ class ThrottledClusterTest {
       }
       for (int n = 0; n < DOMAINS; n++) {
         String domain = "d" + n + ".example";
+        int expected = queued + (n < 2 ? kills * 2 * RATE : 0);
+        Await.until(
+            ClusterRun.TIMEOUT.plusSeconds(queued / RATE),
+            "all mail for " + domain + " arrives",
+            () -> run.arrived(domain) >= expected);
         List<Long> times = run.sends.getOrDefault(domain, List.of());
         assertThat(times).as(domain).isNotEmpty();
         assertThat(ZoneRun.excess(times, RATE, BURST)).as(domain).isLessThanOrEqualTo(0);
