@@ -18,12 +18,16 @@ import io.mailraft.node.http.v1.ProblemDetails;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Handler of errors that occur outside of the API calls, such as unknown paths and rejected
  * requests. They have the format of the API at the requested path.
  */
 final class JsonErrorHandler implements ServerErrorHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(JsonErrorHandler.class);
+
   @Override
   public @Nullable HttpResponse onServiceException(ServiceRequestContext context, Throwable cause) {
     return null; // The default handler determines the status and calls renderStatus.
@@ -38,6 +42,9 @@ final class JsonErrorHandler implements ServerErrorHandler {
       @Nullable String description,
       @Nullable Throwable cause) {
     String path = headers == null ? "" : pathOf(headers);
+    if (status.equals(HttpStatus.INTERNAL_SERVER_ERROR)) {
+      LOG.debug("internal error of the HTTP server", cause);
+    }
     ErrorFormat format = format(path);
     // Without headers, the request was not valid HTTP/1, or FramingCheck rejected it.
     ApiError apiError = ApiError.of(status, text(status, headers));

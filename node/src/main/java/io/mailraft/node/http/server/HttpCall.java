@@ -174,7 +174,8 @@ public final class HttpCall {
 
   /** Returns the body from its first byte. Must be called only once. */
   public InputStream body() {
-    RequestBodyStream opened = new RequestBodyStream(request, stallTimeout, bodyTimeout);
+    RequestBodyStream opened =
+        new RequestBodyStream(request, context.eventLoop(), stallTimeout, bodyTimeout);
     body = Optional.of(opened);
     return opened;
   }

@@ -10,6 +10,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.reactivestreams.Subscriber;
@@ -32,6 +33,7 @@ final class RequestBodyStream extends InputStream implements Subscriber<HttpObje
   }
 
   private final LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final Executor eventLoop;
   private final long stallTimeoutNanos;
   private final long deadlineNanos;
   private volatile Optional<Subscription> subscription = Optional.empty();
@@ -40,10 +42,13 @@ final class RequestBodyStream extends InputStream implements Subscriber<HttpObje
   private boolean ended;
 
   /**
+   * @param eventLoop event loop of the connection
    * @param stallTimeout longest time without data from the client
    * @param bodyTimeout longest time for the complete body
    */
-  RequestBodyStream(HttpRequest request, Duration stallTimeout, Duration bodyTimeout) {
+  RequestBodyStream(
+      HttpRequest request, Executor eventLoop, Duration stallTimeout, Duration bodyTimeout) {
+    this.eventLoop = eventLoop;
     this.stallTimeoutNanos = stallTimeout.toNanos();
     this.deadlineNanos = System.nanoTime() + bodyTimeout.toNanos();
     request.subscribe(this);
@@ -131,6 +136,7 @@ final class RequestBodyStream extends InputStream implements Subscriber<HttpObje
   /** Stops reading. The rest of the body is discarded. */
   @Override
   public void close() {
-    subscription.ifPresent(Subscription::cancel);
+    // The server answers 500 if another thread cancels the body while it adds a piece.
+    eventLoop.execute(() -> subscription.ifPresent(Subscription::cancel));
   }
 }
