@@ -600,7 +600,11 @@ public final class RaftHost implements AutoCloseable {
    * confirms that the node is removed.
    */
   private void onClosed(GroupReplica replica) {
-    if (members.list().names(Member.State.REMOVING).contains(settings.node())) {
+    MemberList list = members.list();
+    if (list.isRemoved(settings.node())) {
+      // The confirmation can arrive before Ratis closes the last group.
+      onFailed(new RemovedNodeException(settings.node()));
+    } else if (list.names(Member.State.REMOVING).contains(settings.node())) {
       LOG.info("node has left a group group={}", replica.name());
       memberChanges.release();
       // Ratis also closes a group if its leader fails during the change. Then this node must vote
