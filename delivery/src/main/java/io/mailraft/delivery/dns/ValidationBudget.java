@@ -19,7 +19,7 @@ import org.xbill.DNS.Section;
 
 /**
  * Limits of one lookup whose signatures this node validates. The validator of dnsjava asks for each
- * label above each signer of each alias, and keeps the keys of 1,000 zones whatever their size.
+ * label above each signer of each alias, and keeps the keys of 1,000 zones without a size limit.
  *
  * <p>The budget is the executor of the lookup, because the validator passes nothing else on to its
  * own queries. Thread-safe.
@@ -77,7 +77,7 @@ final class ValidationBudget implements Executor {
   }
 
   /**
-   * Returns why a query failed. The lookup must then fail, whatever its result: the validator
+   * Returns why a query failed. The lookup must then fail even if it has a result: the validator
    * accepts a negative answer as unsigned if it cannot get the keys.
    */
   Optional<Throwable> failure() {

@@ -12,8 +12,8 @@ import java.util.Optional;
 
 /**
  * Limit on the connections to one address that have not completed their handshake: greeting, EHLO
- * reply and TLS. IPv6 addresses count by /64. An address that has answered recently is exempt,
- * whatever its neighbours do. Thread-safe.
+ * reply and TLS. IPv6 addresses count by /64. An address that has answered recently is exempt, even
+ * if other addresses of its /64 do not answer. Thread-safe.
  */
 public final class PendingHandshakeLimit {
   private static final int CONNECTIONS_MAX = 2;

@@ -45,7 +45,10 @@ final class LaneMemory {
     return counters.bytes() <= bytesMax / 4 * 3;
   }
 
-  /** Proposes a record. Fails with {@link BusyException} if it may need room and there is none. */
+  /**
+   * Proposes a record. Fails with {@link BusyException} if it can activate further lanes and their
+   * memory is used up.
+   */
   CompletableFuture<ApplyResult> propose(
       Record record, Function<Record, CompletableFuture<ApplyResult>> group) {
     long needed = needed(record);
