@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Node whose heap a plugin fills with data that no budget counts. */
+/** Tests of nodes whose heap runs short. */
 @Tag("slow")
 class FullHeapTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -109,6 +109,30 @@ class FullHeapTest {
       for (Socket socket : greedy) {
         socket.close();
       }
+    }
+  }
+
+  @Test
+  void i13_the_logs_of_many_shards_do_not_fill_a_small_heap() throws Exception {
+    String content = "Subject: test\r\n\r\n" + ("x".repeat(98) + "\r\n").repeat(5_000) + ".";
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(_ -> {}));
+        LocalCluster cluster =
+            LocalCluster.create(
+                LocalCluster.Options.of(1, sink.port())
+                    .withShards(16)
+                    .withJavaOptions("-Xmx256m"))) {
+      cluster.startAll(TIMEOUT);
+      NodeProcess node = cluster.nodes().getFirst();
+      try (SmtpClientSession client = SmtpClientSession.open(node.smtp(), TIMEOUT)) {
+        // 15 MB for each shard.
+        for (int i = 0; i < 16 * 30; i++) {
+          assertThat(client.command("MAIL FROM:<a@example.com>").code()).isEqualTo(250);
+          assertThat(client.command("RCPT TO:<b@example.com>").code()).isEqualTo(250);
+          assertThat(client.command("DATA").code()).isEqualTo(354);
+          assertThat(client.command(content).code()).isEqualTo(250);
+        }
+      }
+      assertThat(Files.readString(node.errorLog())).doesNotContain("heap is nearly full");
     }
   }
 

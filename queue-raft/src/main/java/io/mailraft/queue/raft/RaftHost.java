@@ -579,6 +579,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private void open(RaftServer to, GroupReplica replica) throws IOException {
+    RatisProperties.setSegments(properties, Runtime.getRuntime().maxMemory(), replicas.size());
     List<RaftPeer> peers = PeerConnections.peers(members.list().firstMembers(replica.name()));
     RaftClientReply reply =
         to.groupManagement(

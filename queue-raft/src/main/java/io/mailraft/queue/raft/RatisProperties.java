@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * then uses at most:
  *
  * <ul>
- *   <li>log entries in memory: the open segment and one closed segment of 8 MiB each. Small
- *       entries, like those of the control group, need several times as much heap. In addition, a
- *       few hundred bytes for each other entry in the log, of which there are about {@value
- *       SnapshotSchedule#ENTRIES_MAX};
+ *   <li>log entries in memory: the open segment and one closed segment, see {@link #setSegments}.
+ *       Small entries, like those of the control group, need several times as much heap. In
+ *       addition, a few hundred bytes for each other entry in the log, of which there are about
+ *       {@value SnapshotSchedule#ENTRIES_MAX};
  *   <li>entries that a follower has received and not applied: an eighth of the heap (see {@code
  *       UnappliedBacklog});
  *   <li>proposals that wait or are in progress: an eighth of the heap (see {@code Proposer});
@@ -59,10 +59,15 @@ public final class RatisProperties {
   private static final int GRPC_MESSAGE_BYTES_MAX = APPEND_BYTES_MAX + (2 << 20);
 
   /**
-   * Size of a log segment. The heap holds the content of the open segment, and small entries need
-   * several times their size there. Smaller segments would be replaced more often under load.
+   * Usual size of a log segment. The heap holds the content of the open segment, and small entries
+   * need several times their size there. Smaller segments would be replaced more often under load.
    */
-  private static final int SEGMENT_BYTES = 8 << 20;
+  private static final int SEGMENT_BYTES_MAX = 8 << 20;
+
+  private static final int SEGMENT_BYTES_MIN = 256 << 10;
+
+  /** The segments that all groups keep in memory share the heap divided by this number. */
+  private static final int SEGMENTS_HEAP_DIVISOR = 8;
 
   /**
    * Bytes by which the log file grows in advance. They are filled with zeros, so that a commit need
@@ -172,6 +177,23 @@ public final class RatisProperties {
     RaftServerConfigKeys.setStorageDir(properties, List.of(new File(directory.toString())));
   }
 
+  /**
+   * Sets the size of log segments for the groups that are opened next. Many shards get smaller
+   * segments, because clients can fill those of all shards (I13).
+   *
+   * @param groups number of groups of this node; one of them is the control group, which needs
+   *     little
+   */
+  static void setSegments(RaftProperties properties, long heapBytes, int groups) {
+    long segments = (CACHED_SEGMENTS_MAX + 1L) * Math.max(1, groups - 1);
+    long bytes =
+        Math.clamp(
+            heapBytes / SEGMENTS_HEAP_DIVISOR / segments, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
+    RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(bytes));
+    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
+        properties, SizeInBytes.valueOf(CACHED_SEGMENTS_MAX * bytes));
+  }
+
   private static void setElections(
       RaftProperties properties, Duration timeout, boolean singleNode) {
     if (singleNode) {
@@ -205,12 +227,9 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.StateMachineData.setCachingEnabled(properties, false);
     // An extra entry for each new commit index would double the number of fsyncs.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(SEGMENT_BYTES));
     RaftServerConfigKeys.Log.setPreallocatedSize(
         properties, SizeInBytes.valueOf(PREALLOCATED_BYTES));
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, CACHED_SEGMENTS_MAX);
-    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
-        properties, SizeInBytes.valueOf((long) CACHED_SEGMENTS_MAX * SEGMENT_BYTES));
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(WRITE_BUFFER_BYTES));
     RaftServerConfigKeys.Log.setQueueByteLimit(
