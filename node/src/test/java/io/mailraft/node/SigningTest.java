@@ -413,7 +413,9 @@ class SigningTest {
             "[" + json + "]")
         .forEach(
             (path, body) -> {
-              assertThat(node.http("plain", path, body).body()).as(path).contains("is reserved");
+              HttpResponse<String> refusal = node.http("plain", path, body);
+              assertThat(refusal.body()).as(path).contains("is reserved");
+              assertThat(refusal.statusCode()).as(path).isLessThan(500);
               assertThat(node.http("corp", path, body).statusCode()).as(path).isIn(200, 202);
             });
   }

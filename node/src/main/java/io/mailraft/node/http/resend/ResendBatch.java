@@ -53,16 +53,26 @@ final class ResendBatch implements BatchEndpoint.Format {
       errors.put(index, apiError);
     }
 
+    /** Returns the error for valid emails that were refused. A permanent refusal comes first. */
+    private ApiException incomplete() {
+      String count =
+          "%d of %d emails were not accepted".formatted(errors.size(), errors.size() + ids.size());
+      for (ApiError error : errors.values()) {
+        if (error.status().isClientError() && error.retryAfter().isEmpty()) {
+          return new ApiException(error.status(), error.code(), count + ": " + error.message());
+        }
+      }
+      ApiError first = errors.values().iterator().next();
+      return new ApiException(
+          HttpStatus.SERVICE_UNAVAILABLE,
+          first.code(),
+          count + "; repeat the batch with the same idempotency key: " + first.message());
+    }
+
     @Override
     public synchronized void send(HttpCall exchange) throws IOException {
       if (!errors.isEmpty() && !isPermissive(exchange)) {
-        // The emails were valid, so this is a temporary failure.
-        ApiError first = errors.values().iterator().next();
-        throw new ApiException(
-            HttpStatus.SERVICE_UNAVAILABLE,
-            first.code(),
-            "%d of %d emails were not accepted; repeat the batch with the same idempotency key: %s"
-                .formatted(errors.size(), errors.size() + ids.size(), first.message()));
+        throw incomplete();
       }
       exchange.json(
           HttpStatus.OK,
