@@ -12,6 +12,8 @@
   <logger name="com.linecorp.armeria" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="org.subethamail" level="WARN"/>
+  <!-- It warns of each faulty or unrequested answer of a name server. -->
+  <logger name="org.xbill.DNS" level="ERROR"/>
   <!-- It logs each invalid signature as an error. The replies of deferred mail name the domain. -->
   <logger name="org.xbill.DNS.dnssec" level="OFF"/>
   <root level="INFO">

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.DnsConfig;
 import io.mailraft.config.HostPort;
@@ -9,8 +10,10 @@ import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.ARecord;
 import org.xbill.DNS.DClass;
@@ -170,6 +174,37 @@ final class DnsResolverTest {
               DnsResolver.Answer.Failed.class,
               failed -> assertThat(failed.detail()).contains("too many types"));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"A,0,4", "CNAME,0,0", "MX,2,0", "SOA,1,20", "RRSIG,18,64"})
+  void i13_an_answer_with_long_chains_of_compression_pointers_is_refused(
+      String typeName, int bytesBefore, int bytesAfter) {
+    int type = Type.value(typeName);
+    int pointers = 4_000;
+    int records = 100;
+    ByteBuffer answer = ByteBuffer.allocate(20_000);
+    answer.putInt(0x8180).putInt(1 + records).putInt(0);
+    // The first record has the root as its owner. Its data is a chain that leads there.
+    int last = answer.position();
+    answer.put((byte) 0).putChar((char) Type.NULL).putChar((char) DClass.IN).putInt(60);
+    answer.putChar((char) (2 * pointers));
+    for (int i = 0; i < pointers; i++) {
+      answer.putChar((char) (0xc000 | last));
+      last = answer.position() - 2;
+    }
+    char chain = (char) (0xc000 | last);
+    for (int i = 0; i < records; i++) {
+      byte[] name = ByteBuffer.allocate(2).putChar(chain).array();
+      byte[] owner = type == Type.A ? name : new byte[1];
+      byte[] inData = type == Type.A ? new byte[0] : name;
+      answer.put(owner).putChar((char) type).putChar((char) DClass.IN).putInt(60);
+      answer.putChar((char) (bytesBefore + inData.length + bytesAfter));
+      answer.put(new byte[bytesBefore]).put(inData).put(new byte[bytesAfter]);
+    }
+    byte[] bytes = Arrays.copyOf(answer.array(), answer.position());
+    assertThatThrownBy(() -> AnswerScreen.screen(bytes, Type.MX))
+        .hasMessageContaining("too many labels");
   }
 
   @Test
