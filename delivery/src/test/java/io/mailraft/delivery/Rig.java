@@ -63,6 +63,9 @@ public final class Rig implements AutoCloseable {
   /** Completes when the outcomes reported so far are in the journal. */
   volatile CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
 
+  /** Runs on the thread that reports an outcome. */
+  volatile Runnable onOutcome = () -> {};
+
   final DeliveryEngine engine;
   private volatile ZoneAssignment plan;
 
@@ -90,6 +93,7 @@ public final class Rig implements AutoCloseable {
   private final class Journal implements OutcomeSink {
     @Override
     public void report(Outcome outcome) {
+      onOutcome.run();
       outcomes.add(outcome);
     }
 

@@ -24,6 +24,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.smtp.SmtpRequestEncoder;
@@ -58,6 +59,13 @@ public final class ConnectionAttempt implements HostExchange {
   private static final int DELAY_CHECK_MILLIS = 2000;
   private static final int WRITE_LOW_BYTES = 64 * 1024;
   private static final int WRITE_HIGH_BYTES = 192 * 1024;
+
+  /**
+   * What a connection reads before the others of its event loop get their turn. A long refusal
+   * takes milliseconds to classify, and a host can send a hundred of them at once.
+   */
+  private static final int READ_BYTES_PER_TURN = 2048;
+
   private static final SmtpReply LEASE_LOST =
       SmtpReply.of(451, "4.3.0", "The lease expired before a connection was opened");
 
@@ -640,6 +648,9 @@ public final class ConnectionAttempt implements HostExchange {
             .channel(NioSocketChannel.class)
             .option(ChannelOption.TCP_NODELAY, true)
             .option(ChannelOption.SO_KEEPALIVE, true)
+            .option(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new FixedRecvByteBufAllocator(READ_BYTES_PER_TURN).maxMessagesPerRead(1))
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeoutMillis)
             .option(
                 ChannelOption.WRITE_BUFFER_WATER_MARK,
