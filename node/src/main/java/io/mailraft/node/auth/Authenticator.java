@@ -446,7 +446,7 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns the name under which failures are counted. Names that differ only in case are one
-   * account. The name of a token of this node is the part before its last dot. Tokens of the hook
+   * account. A token counts for the name whose password is checked. Tokens of {@code access.auth}
    * have no name: many tokens can begin with the same text, for example the header of a JWT. Each
    * of them counts as an account of its own, like each API key.
    */
@@ -457,15 +457,11 @@ public final class Authenticator implements AutoCloseable {
     }
     return switch (credentials) {
       case Password given -> Quotas.account(given.name());
-      case Token given when hasHook() ->
+      case Token given when hook.isPresent() ->
           account(credentials)
               .map(known -> Quotas.account(known.account().name()))
               .orElse(given.text());
-      case Token given -> {
-        String text = given.text();
-        int dot = text.lastIndexOf('.');
-        yield dot > 0 ? Quotas.account(text.substring(0, dot)) : text;
-      }
+      case Token given -> local(given).map(own -> Quotas.account(own.name())).orElse(given.text());
     };
   }
 

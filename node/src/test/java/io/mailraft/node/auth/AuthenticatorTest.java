@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -462,6 +463,52 @@ class AuthenticatorTest {
     assertThat(ask(authenticator, new Token("alice.right"), HERE, Transport.HTTP))
         .isInstanceOf(AuthResult.Throttled.class);
     assertThat(ask(authenticator, new Password("alice", "right"), HERE, Transport.SMTP))
+        .isInstanceOf(AuthResult.Throttled.class);
+  }
+
+  @Test
+  void i13_tokens_whose_password_has_dots_count_for_their_account() throws Exception {
+    AccessFixtures.add(users(), "alice", "right.2026");
+    assertTokensAreLimited(
+        authenticator(AccessFixtures.access(Optional.of(users()), Optional.empty(), 3, 100)),
+        ".2026");
+  }
+
+  @Test
+  void i13_tokens_that_a_hook_of_the_cluster_checks_count_for_their_account() throws Exception {
+    PluginLogins denying =
+        new PluginLogins() {
+          @Override
+          public boolean exist() {
+            return true;
+          }
+
+          @Override
+          public CompletableFuture<AuthResult> authenticate(
+              Password credentials, InetAddress client, Transport transport) {
+            return CompletableFuture.completedFuture(new AuthResult.Denied());
+          }
+        };
+    try (Authenticator authenticator =
+        new Authenticator(
+            AccessFixtures.access(Optional.empty(), Optional.empty(), 3, 100),
+            follower,
+            ClusterAccounts.none(),
+            denying,
+            _ -> Optional.empty(),
+            InstantSource.system(),
+            nanoTime::get)) {
+      assertTokensAreLimited(authenticator, "");
+    }
+  }
+
+  private static void assertTokensAreLimited(Authenticator authenticator, String end)
+      throws Exception {
+    for (int i = 0; i < 3; i++) {
+      assertThat(ask(authenticator, new Token("alice.guess" + i + end), HERE))
+          .isEqualTo(new AuthResult.Denied());
+    }
+    assertThat(ask(authenticator, new Token("alice.right" + end), HERE))
         .isInstanceOf(AuthResult.Throttled.class);
   }
 
