@@ -65,6 +65,14 @@ final class NotificationTable {
     MessageId id = delivery.message();
     StoredNotifications.Builder all = find(id, batch).toBuilder();
     int index = collecting(all, kind);
+    if (index >= 0
+        && kind != NotificationKind.DELAYED
+        && all.getCollecting(index).getDueMillis() <= stampMillis) {
+      // The leader may be writing it, and would have to start again for each further delivery
+      // (I13).
+      all.removeCollecting(index);
+      index = -1;
+    }
     if (index < 0) {
       // All deliveries of a message are delayed at the same time.
       long due = kind == NotificationKind.DELAYED ? stampMillis : stampMillis + COLLECTING_MILLIS;

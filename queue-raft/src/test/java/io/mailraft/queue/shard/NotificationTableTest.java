@@ -183,11 +183,31 @@ class NotificationTableTest {
   void i2_a_delivery_that_fails_while_the_notification_is_written_is_not_lost() {
     MessageId id = store(ENVELOPE, 3);
     attempt(id, OutcomeKind.BOUNCED, 1);
+    // The clock of the writer is ahead of the timestamp of the next entry.
+    nowMillis += NotificationTable.COLLECTING_MILLIS;
+    NotificationRef written = due().getFirst().ref();
+    nowMillis -= 1;
+    attempt(id, OutcomeKind.BOUNCED, 2);
+    nowMillis += 1;
+    assertThat(apply(closing(newId(), written))).isInstanceOf(ApplyResult.Refused.class);
+    assertThat(due()).extracting(OpenNotification::seqs).containsExactly(List.of(1, 2));
+  }
+
+  @Test
+  void i13_further_failures_cannot_make_the_leader_write_a_notification_again() {
+    MessageId id = store(ENVELOPE, 4);
+    attempt(id, OutcomeKind.BOUNCED, 1);
     nowMillis += NotificationTable.COLLECTING_MILLIS;
     NotificationRef written = due().getFirst().ref();
     attempt(id, OutcomeKind.BOUNCED, 2);
-    assertThat(apply(closing(newId(), written))).isInstanceOf(ApplyResult.Refused.class);
-    assertThat(due()).extracting(OpenNotification::seqs).containsExactly(List.of(1, 2));
+    assertThat(apply(closing(newId(), written))).isInstanceOf(ApplyResult.Accepted.class);
+    attempt(id, OutcomeKind.BOUNCED, 3);
+    assertThat(due()).isEmpty();
+    nowMillis += NotificationTable.COLLECTING_MILLIS;
+    attempt(id, OutcomeKind.BOUNCED, 4);
+    assertThat(due()).extracting(OpenNotification::seqs).containsExactly(List.of(2, 3), List.of(4));
+    due().forEach(one -> apply(closing(newId(), one.ref())));
+    assertThat(isOpen(id)).isFalse();
   }
 
   @Test
