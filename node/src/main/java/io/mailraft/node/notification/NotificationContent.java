@@ -168,7 +168,7 @@ final class NotificationContent {
     boolean whole =
         envelope.getReturned().equals("FULL")
             && parameters.original().getBodyBytes() <= RETURNED_BYTES_MAX
-            && header.length < OriginalMessage.HEADER_BYTES_MAX;
+            && !message.isHeaderCut();
     boolean eightBitHeader = !isAscii(header);
     if (!whole) {
       part(utf8 ? "message/global-headers" : "text/rfc822-headers", eightBitHeader);

@@ -15,6 +15,7 @@ final class OriginalMessage {
 
   private final MessageContent content;
   private final byte[] header;
+  private final boolean headerCut;
   private byte[] chunk = new byte[0];
   private int position;
 
@@ -43,6 +44,12 @@ final class OriginalMessage {
       complete = b == '\n' && section.size() - fieldEnd == 2;
     }
     header = Arrays.copyOf(section.toByteArray(), fieldEnd);
+    headerCut = !complete && section.size() == HEADER_BYTES_MAX;
+  }
+
+  /** Returns whether the header section exceeds the limit. */
+  boolean isHeaderCut() {
+    return headerCut;
   }
 
   private boolean more() throws QueueException {

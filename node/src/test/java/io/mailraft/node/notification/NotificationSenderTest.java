@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.stored.EventKind;
+import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.node.admin.LoneQueue;
 import io.mailraft.node.submission.ZoneChooser;
 import io.mailraft.queue.DeliveryOrders.Action;
+import io.mailraft.queue.MessageId;
 import io.mailraft.queue.OwnerFilter;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueException;
@@ -25,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,7 +68,7 @@ class NotificationSenderTest {
                 metrics)) {
       Await.until(TIMEOUT, "the queue is ready", () -> queue.notReadyReason().isEmpty());
       for (int i = 0; i < MESSAGES; i++) {
-        submitAndCancel(queue);
+        submitAndCancel(queue, "Subject: x\r\n\r\ntext\r\n");
       }
       sender.start();
       Await.until(
@@ -75,13 +79,46 @@ class NotificationSenderTest {
     assertThat(peak.get()).isLessThanOrEqualTo(NotificationSender.WRITERS_MAX);
   }
 
-  private static void submitAndCancel(Queue queue) throws QueueException {
+  @Test
+  void a_message_whose_header_section_is_cut_is_not_returned_completely(@TempDir Path directory)
+      throws Exception {
+    // The limit is between CR and LF.
+    String header = "Subject: x\r\nX-Long: ";
+    header += "a".repeat(OriginalMessage.HEADER_BYTES_MAX - header.length() - 1) + "\r\n";
+    try (Queue queue = LoneQueue.start(directory, 1);
+        NotificationSender sender =
+            new NotificationSender(
+                queue,
+                ConfigLoader.defaults(),
+                _ -> _ -> new ZoneDecision("default", RoutingRule.DEFAULT, "", List.of()),
+                (_, _) -> false,
+                Optional::empty,
+                InstantSource.system(),
+                new SimpleMeterRegistry())) {
+      Await.until(TIMEOUT, "the queue is ready", () -> queue.notReadyReason().isEmpty());
+      MessageId id = submitAndCancel(queue, header + "\r\nthe body\r\n");
+      sender.start();
+      Supplier<StoredEvent> last =
+          () -> queue.history().events(id, "", 10).events().getLast().what();
+      Await.until(
+          TIMEOUT,
+          "the notification is stored",
+          () -> last.get().getKind() == EventKind.EVENT_NOTIFIED);
+      byte[] content = queue.open(MessageId.of(last.get().getNotification())).next();
+      assertThat(new String(content, US_ASCII))
+          .contains("text/rfc822-headers\r\n\r\nSubject: x\r\n")
+          .doesNotContain("the body");
+    }
+  }
+
+  private static MessageId submitAndCancel(Queue queue, String content) throws QueueException {
     try (Upload upload = queue.begin()) {
-      upload.write(ByteBuffer.wrap("Subject: x\r\n\r\ntext\r\n".getBytes(US_ASCII)));
+      upload.write(ByteBuffer.wrap(content.getBytes(US_ASCII)));
       upload.commit(
           Envelope.newBuilder()
               .setSender("shop@example.com")
               .setNotify("FAILURE")
+              .setReturned("FULL")
               .setAcceptedMillis(upload.id().millis())
               .build(),
           List.of(
@@ -94,6 +131,7 @@ class NotificationSenderTest {
       queue
           .orders(OwnerFilter.ALL)
           .order(Action.CANCEL_AND_NOTIFY, upload.id(), 0, "cancelled by the test", _ -> {});
+      return upload.id();
     }
   }
 }
