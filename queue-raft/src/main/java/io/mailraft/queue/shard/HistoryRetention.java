@@ -21,6 +21,9 @@ import java.util.function.LongSupplier;
  *
  * <p>Events that a reader of the event stream has not received are kept with their timelines, up to
  * a size of their own.
+ *
+ * <p>The newest timelines are never removed for their size (I13). Open messages can fill the
+ * history alone, and all other messages would lose their last events before anyone has read them.
  */
 final class HistoryRetention {
   /** Time for which repeated requests are recognized. */
@@ -38,6 +41,14 @@ final class HistoryRetention {
    */
   private static final int OVERSIZE_ROWS_MAX = 100;
 
+  /** One of the newest deliveries is kept for each of these parts of the size limit. */
+  private static final int BYTES_PER_NEWEST = 16 << 10;
+
+  /** Limit of these deliveries, because a scan finds them. */
+  private static final int NEWEST_MAX = 100_000;
+
+  private static final Duration NEWEST_SCAN_INTERVAL = Duration.ofSeconds(10);
+
   private final ReadView view;
   private final LongSupplier bytes;
   private final ShardSettings settings;
@@ -46,6 +57,8 @@ final class HistoryRetention {
   private long feedFrom;
   private long keysFrom;
   private long keysAfter;
+  private long newestFrom;
+  private long nextNewestScanMillis;
   private Cursors after = new Cursors(0, 0, 0);
 
   /** Start of the next scans after the record is applied. */
@@ -81,7 +94,11 @@ final class HistoryRetention {
         !oversize
             ? timelines(old, stampMillis, ROWS_MAX)
             : timelines(
-                bytes.getAsLong() > unreadBytesMax ? Long.MAX_VALUE : firstUnread,
+                Math.max(
+                    old,
+                    Math.min(
+                        newestFrom(nowMillis),
+                        bytes.getAsLong() > unreadBytesMax ? Long.MAX_VALUE : firstUnread)),
                 stampMillis,
                 OVERSIZE_ROWS_MAX);
     long idsBefore = nowMillis - settings.rememberEnded().toMillis();
@@ -105,6 +122,28 @@ final class HistoryRetention {
             .setFeedBeforeIndex(feedBefore)
             .setLimit(ROWS_MAX)
             .build());
+  }
+
+  /** Returns the time from which ended messages are kept, however large the history is. */
+  private long newestFrom(long nowMillis) {
+    if (nowMillis >= nextNewestScanMillis) {
+      nextNewestScanMillis = nowMillis + NEWEST_SCAN_INTERVAL.toMillis();
+      long[] left = {
+        Math.min(settings.timelineBytesMax().getAsLong() / BYTES_PER_NEWEST, NEWEST_MAX)
+      };
+      view.scanDown(
+          ShardKeys.EXPIRY,
+          ShardKeys.millis(timelinesFrom),
+          ShardKeys.millis(-1),
+          (key, value) -> {
+            left[0] -= Math.max(1, ShardKeys.number(value));
+            if (left[0] < 0) {
+              newestFrom = ShardKeys.firstMillis(key) + 1;
+            }
+            return left[0] >= 0;
+          });
+    }
+    return newestFrom;
   }
 
   /** Called after the record of the last {@link #next} was applied. */

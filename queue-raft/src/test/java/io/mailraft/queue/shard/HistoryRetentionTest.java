@@ -186,6 +186,29 @@ class HistoryRetentionTest {
   }
 
   @Test
+  void i13_the_events_of_an_open_message_do_not_displace_the_newest_timelines_of_others() {
+    long bytesMax = 1 << 20;
+    store(1, 100);
+    for (int i = 0; stateMachine.historyBytes() <= 2 * bytesMax; i++) {
+      apply(order(i % 2 == 0 ? OrderKind.HOLD : OrderKind.RESUME, 1, 100));
+    }
+    HistoryRetention retention = retention(bytesMax);
+    for (int number = 2; number <= 200; number++) {
+      nowMillis += 1_000;
+      Position read = new Position(index + 1, -1);
+      end(number, 1);
+      trim(retention);
+      assertThat(new TimelineReader(store).message(new MessageId(number, 0))).isPresent();
+      assertThat(new TimelineReader(store).readStream(read, Position.END, 10).references())
+          .hasSize(2);
+    }
+    assertThat(rows(ShardKeys.EXPIRY)).as("older ones are removed").isBetween(64, 80);
+    nowMillis += KEEP.toMillis() + 1;
+    trim(retention);
+    assertThat(rows(ShardKeys.EXPIRY)).isZero();
+  }
+
+  @Test
   void a_position_is_found_by_time() {
     TimelineReader reader = new TimelineReader(store);
     assertThat(reader.positionAt(0)).isEmpty();
