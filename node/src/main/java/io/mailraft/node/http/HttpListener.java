@@ -22,8 +22,6 @@ import io.mailraft.node.http.console.ConsoleFiles;
 import io.mailraft.node.http.server.RequestEnd;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
-import io.netty.channel.ChannelOption;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -51,13 +49,6 @@ final class HttpListener {
   private static final Duration QUIET = Duration.ofMillis(50);
 
   private static final Duration REQUESTS_GRACE = Duration.ofSeconds(3);
-
-  /**
-   * Most bytes that an event loop reads from one connection before it serves the others. Netty's
-   * default is 1 MiB, which takes a quarter of a second if it consists of TLS key updates. A turn
-   * of all connections must be shorter than the time after which the node counts as stalled.
-   */
-  private static final int READ_BYTES_MAX = 8 << 10;
 
   private final HttpConfig config;
   private final ListenerSecurity security;
@@ -111,18 +102,12 @@ final class HttpListener {
             .requestTimeoutMillis(0)
             // Host for HTTP/1.0 requests without a Host field, which some health checks send.
             .defaultHostname("localhost")
-            .childChannelOption(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(
-                        AdaptiveRecvByteBufAllocator.DEFAULT_MINIMUM,
-                        AdaptiveRecvByteBufAllocator.DEFAULT_INITIAL,
-                        READ_BYTES_MAX)
-                    .maxMessagesPerRead(1))
             .http2MaxStreamsPerConnection(HttpServers.STREAMS_PER_CONNECTION)
             .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
             .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
             .childChannelPipelineCustomizer(new ConnectionAdmission(config)::admit)
             .childChannelPipelineCustomizer(FramingCheck::addTo)
+            .childChannelPipelineCustomizer(ReadTurns::addTo)
             .childChannelPipelineCustomizer(BodyPieces::addTo)
             .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
             .childChannelPipelineCustomizer(

@@ -38,6 +38,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -162,6 +163,60 @@ class HttpServersTest {
           .write((head + "x".repeat(1_000_000)).getBytes(StandardCharsets.US_ASCII));
       assertThat(socket.getInputStream().readNBytes(12)).asString().endsWith("200");
       assertThat(longestTurn.get()).isBetween(1, 8 << 10);
+    }
+  }
+
+  @Test
+  void i13_an_event_loop_serves_others_between_the_requests_of_an_http2_connection()
+      throws Exception {
+    int requests = 1_500;
+    int frameBytes = 29;
+    AtomicInteger served = new AtomicInteger();
+    AtomicInteger inTurn = new AtomicInteger();
+    AtomicInteger mostInTurn = new AtomicInteger();
+    AtomicInteger mostBytesAhead = new AtomicInteger();
+    class ReadMeter extends ChannelInboundHandlerAdapter {
+      private int bytes;
+
+      @Override
+      public void channelRead(ChannelHandlerContext context, Object message) {
+        bytes += ((ByteBuf) message).readableBytes();
+        mostBytesAhead.accumulateAndGet(bytes - frameBytes * served.get(), Math::max);
+        context.fireChannelRead(message);
+      }
+    }
+    try (HttpServers servers =
+            open(
+                routes ->
+                    routes
+                        .childChannelPipelineCustomizer(
+                            pipeline -> pipeline.addFirst(new ReadMeter()))
+                        .service(
+                            "/work",
+                            (context, _) -> {
+                              mostInTurn.accumulateAndGet(inTurn.incrementAndGet(), Math::max);
+                              context.eventLoop().execute(() -> inTurn.set(0));
+                              long start = System.nanoTime();
+                              while (System.nanoTime() - start < 500_000) {
+                                Thread.onSpinWait();
+                              }
+                              served.incrementAndGet();
+                              return com.linecorp.armeria.common.HttpResponse.of(204);
+                            }));
+        Socket socket = http2(servers.httpPort())) {
+      // GET, http, and literals for :path and :authority.
+      byte[] head = "\202\206\004\005/work\001\011localhost".getBytes(StandardCharsets.ISO_8859_1);
+      ByteBuffer frames = ByteBuffer.allocate(requests * frameBytes);
+      for (int i = 0; i < requests; i++) {
+        frames.putInt(head.length << 8 | 1).put((byte) 5).putInt(2 * i + 1).put(head);
+      }
+      socket.getOutputStream().write(frames.array());
+      Await.until(
+          TIMEOUT,
+          "all requests are served",
+          () -> served.get() == requests || mostInTurn.get() > 2);
+      assertThat(mostInTurn.get()).isBetween(1, 2);
+      assertThat(mostBytesAhead.get()).isLessThan(16 << 10);
     }
   }
 

@@ -1,0 +1,133 @@
+package io.mailraft.node.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limit of the work for one connection in each turn of its event loop (I13). A turn of all
+ * connections must be shorter than the time after which the node counts as stalled.
+ *
+ * <p>A limit of bytes is not enough: an HTTP/2 frame of 13 bytes can repeat a request of several
+ * KiB, and TLS releases a whole record at once. The server therefore gets one frame after the
+ * other, and the rest waits for the next turn when the time is over. Used only by the event loop.
+ */
+final class ReadTurns extends ChannelInboundHandlerAdapter {
+  /** Netty's default is 1 MiB, which takes a quarter of a second with TLS key updates. */
+  private static final int READ_BYTES_MAX = 8 << 10;
+
+  private static final long TURN_NANOS = 200_000;
+  private static final int FRAME_LENGTH_BYTES = 3;
+  private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
+
+  /** Input that the server has not got. If there is any, the next turn is scheduled. */
+  private ByteBuf waiting = Unpooled.EMPTY_BUFFER;
+
+  private boolean isHttp1;
+  private int prefaceBytes;
+
+  // Position in the current HTTP/2 frame.
+  private int lengthBytes;
+  private int frameBytesLeft;
+
+  /** Adds the handler to the pipeline of a new connection, before its {@link FramingCheck}. */
+  static void addTo(ChannelPipeline pipeline) {
+    ReadTurns turns = new ReadTurns();
+    pipeline.addBefore(pipeline.context(FramingCheck.class).name(), null, turns);
+    pipeline.channel().config().setRecvByteBufAllocator(turns.new ReadSize());
+  }
+
+  /** Size of the one read in each turn. */
+  private final class ReadSize extends DefaultMaxMessagesRecvByteBufAllocator {
+    @Override
+    public MaxMessageHandle newHandle() {
+      return new MaxMessageHandle() {
+        /**
+         * Reads less than a turn consumes while input waits. Reading cannot be suspended, because
+         * the server uses that switch for its own flow control.
+         */
+        @Override
+        public int guess() {
+          return waiting.isReadable() ? 1 : READ_BYTES_MAX;
+        }
+      };
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (!(message instanceof ByteBuf bytes)) {
+      context.fireChannelRead(message);
+      return;
+    }
+    boolean isScheduled = waiting.isReadable();
+    waiting = ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(context.alloc(), waiting, bytes);
+    if (!isScheduled) {
+      takeTurn(context);
+    }
+  }
+
+  private void takeTurn(ChannelHandlerContext context) {
+    long startNanos = System.nanoTime();
+    while (waiting.isReadable() && context.channel().isActive()) {
+      context.fireChannelRead(waiting.readRetainedSlice(nextSlice()));
+      if (waiting.isReadable() && System.nanoTime() - startNanos >= TURN_NANOS) {
+        // Unlike other tasks, a scheduled one runs only after the loop has read again.
+        var _ = context.executor().schedule(() -> resume(context), 0, TimeUnit.NANOSECONDS);
+        return;
+      }
+    }
+    discard();
+  }
+
+  private void resume(ChannelHandlerContext context) {
+    if (waiting.isReadable()) {
+      takeTurn(context);
+      context.fireChannelReadComplete();
+    }
+  }
+
+  /** Returns the size of the next slice, which completes at most one HTTP/2 frame. */
+  private int nextSlice() {
+    int start = waiting.readerIndex();
+    int available = waiting.readableBytes();
+    int size = 0;
+    while (!isHttp1 && prefaceBytes < PREFACE.readableBytes() && size < available) {
+      isHttp1 = waiting.getByte(start + size++) != PREFACE.getByte(prefaceBytes++);
+    }
+    if (isHttp1) {
+      return available; // Its requests are not compressed, and have a PipeliningLimit.
+    }
+    while (lengthBytes < FRAME_LENGTH_BYTES && size < available) {
+      frameBytesLeft = frameBytesLeft << Byte.SIZE | waiting.getUnsignedByte(start + size++);
+      if (++lengthBytes == FRAME_LENGTH_BYTES) {
+        frameBytesLeft += Http2CodecUtil.FRAME_HEADER_LENGTH - FRAME_LENGTH_BYTES;
+      }
+    }
+    if (lengthBytes < FRAME_LENGTH_BYTES) {
+      return size;
+    }
+    int rest = Math.min(frameBytesLeft, available - size);
+    frameBytesLeft -= rest;
+    if (frameBytesLeft == 0) {
+      lengthBytes = 0;
+    }
+    return size + rest;
+  }
+
+  private void discard() {
+    waiting.release();
+    waiting = Unpooled.EMPTY_BUFFER;
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    discard();
+  }
+}
