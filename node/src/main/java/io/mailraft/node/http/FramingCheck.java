@@ -182,9 +182,9 @@ final class FramingCheck extends ByteToMessageDecoder {
     while (true) {
       int start = in.readerIndex() + checked;
       int end = lineFeed(in, start);
-      if (end < 0) {
+      if (end < 0 || end - in.readerIndex() > HEAD_BYTES_MAX) {
         if (in.readableBytes() > HEAD_BYTES_MAX) {
-          out.add(in.readRetainedSlice(in.readableBytes()));
+          out.add(in.readRetainedSlice(HEAD_BYTES_MAX));
           state = State.REJECTED;
         }
         return;

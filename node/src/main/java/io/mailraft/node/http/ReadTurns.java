@@ -8,6 +8,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,6 +24,7 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
   private static final int READ_BYTES_MAX = 8 << 10;
 
   private static final long TURN_NANOS = 200_000;
+  private static final int HTTP1_SLICE_BYTES = 2 << 10;
   private static final int FRAME_LENGTH_BYTES = 3;
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
@@ -41,6 +43,32 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
     ReadTurns turns = new ReadTurns();
     pipeline.addBefore(pipeline.context(FramingCheck.class).name(), null, turns);
     pipeline.channel().config().setRecvByteBufAllocator(turns.new ReadSize());
+    pipeline.addFirst(new OneRead());
+  }
+
+  /**
+   * Closes a connection at the second read of a turn. Netty reads all that is left when the client
+   * has closed its side, which can be megabytes. The server would close the connection afterwards.
+   */
+  private static final class OneRead extends ChannelInboundHandlerAdapter {
+    private boolean hasRead;
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      if (hasRead) {
+        ReferenceCountUtil.release(message);
+        var _ = context.close();
+      } else {
+        hasRead = true;
+        context.fireChannelRead(message);
+      }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+      hasRead = false;
+      context.fireChannelReadComplete();
+    }
   }
 
   /** Size of the one read in each turn. */
@@ -102,7 +130,7 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
       isHttp1 = waiting.getByte(start + size++) != PREFACE.getByte(prefaceBytes++);
     }
     if (isHttp1) {
-      return available; // Its requests are not compressed, and have a PipeliningLimit.
+      return Math.min(available, HTTP1_SLICE_BYTES);
     }
     while (lengthBytes < FRAME_LENGTH_BYTES && size < available) {
       frameBytesLeft = frameBytesLeft << Byte.SIZE | waiting.getUnsignedByte(start + size++);

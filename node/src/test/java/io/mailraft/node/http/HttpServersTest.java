@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.BrokenBarrierException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -217,6 +218,53 @@ class HttpServersTest {
           () -> served.get() == requests || mostInTurn.get() > 2);
       assertThat(mostInTurn.get()).isBetween(1, 2);
       assertThat(mostBytesAhead.get()).isLessThan(16 << 10);
+    }
+  }
+
+  /** Netty reads all input at once when the client has closed its side. */
+  @Test
+  void i13_an_event_loop_reads_little_of_a_connection_that_the_client_has_closed()
+      throws Exception {
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    CompletableFuture<Integer> longestTurn = new CompletableFuture<>();
+    class TurnMeter extends ChannelInboundHandlerAdapter {
+      private int bytes;
+      private int most;
+
+      @Override
+      public void channelRead(ChannelHandlerContext context, Object message) {
+        sent.join(); // Stands for the work on other connections.
+        bytes += ((ByteBuf) message).readableBytes();
+        most = Math.max(most, bytes);
+        context.fireChannelRead(message);
+      }
+
+      @Override
+      public void channelReadComplete(ChannelHandlerContext context) {
+        bytes = 0;
+        context.fireChannelReadComplete();
+      }
+
+      @Override
+      public void channelInactive(ChannelHandlerContext context) {
+        longestTurn.complete(most);
+        context.fireChannelInactive();
+      }
+    }
+    try (HttpServers servers =
+            open(
+                routes ->
+                    routes.childChannelPipelineCustomizer(
+                        pipeline -> pipeline.addFirst(new TurnMeter())));
+        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+      try {
+        // Empty lines before a request are ignored.
+        socket.getOutputStream().write("\r\n".repeat(25_000).getBytes(StandardCharsets.US_ASCII));
+        socket.shutdownOutput();
+      } finally {
+        sent.complete(null);
+      }
+      assertThat(longestTurn.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isBetween(1, 16 << 10);
     }
   }
 
