@@ -35,6 +35,10 @@ final class ReplyText {
 
   private static final int CODE_CHARS = 3;
 
+  /** Words after which filters repeat a part of the message, often without quotes. */
+  private static final Set<String> BEFORE_CONTENT =
+      Set.of("attachment", "attachments", "file", "files", "filename", "extension", "subject");
+
   private final String code;
   private final ReplyContext context;
   private final MarkedText marked;
@@ -146,7 +150,7 @@ final class ReplyText {
     return code + " " + marked.lower();
   }
 
-  /** Returns the text without what may be from the content: links and quotations. */
+  /** Returns the text without what may be from the content, like links and quotations. */
   String withoutContent() {
     return render(contentMarked());
   }
@@ -157,6 +161,7 @@ final class ReplyText {
     }
     MarkedText text = linksMarked();
     markQuotations(text);
+    markNamedContent(text);
     return text;
   }
 
@@ -228,6 +233,20 @@ final class ReplyText {
         text.mark(i, end > i ? end : text.length(), Placeholder.ID);
         return;
       }
+    }
+  }
+
+  /** Marks all after a word like "attachment", because nothing shows where a file name ends. */
+  private static void markNamedContent(MarkedText text) {
+    int start = text.skip(0, c -> !isLetter(c));
+    while (start < text.length()) {
+      int end = text.skip(start, c -> isLetterOrDigit(c) || c == '@');
+      if (BEFORE_CONTENT.contains(text.lower().substring(start, end))
+          && !text.lower().startsWith("subject to ", start)) {
+        text.mark(end, text.length(), Placeholder.ID);
+        return;
+      }
+      start = text.skip(end, c -> !isLetter(c));
     }
   }
 

@@ -300,6 +300,22 @@ class PlaceholdersTest {
     assertThat(found.unknownRecipients()).hasSize(unknown ? 1 : 0);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "550 5.7.1 Bad attachment: {}.exe; DELIVERY",
+        "550 5.7.1 Forbidden file name {}.exe; DELIVERY",
+        "550 Not allowed, filename={}.exe; DELIVERY",
+        "554 5.7.1 Spam Subject: {}; DELIVERY",
+        "550 5.7.1 <file@to.example>: {}; CONNECTION",
+        "550 5.7.1 {}, and no attachment was read; CONNECTION"
+      })
+  void a_repeated_file_name_or_subject_pauses_no_source(String reply, Classification.Scope scope) {
+    String text = reply.replace("{}", SOURCE + " blocked using zen.spamhaus.org");
+    assertThat(classify(Stage.CONTENT, text, SENDER, "kate@to.example").scope()).isEqualTo(scope);
+  }
+
   @Test
   void a_later_reply_does_not_refuse_an_address_that_is_part_of_another() {
     for (String other :
