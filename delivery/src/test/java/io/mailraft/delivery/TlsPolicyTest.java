@@ -344,9 +344,10 @@ final class TlsPolicyTest {
                         switch (name) {
                           case "good" -> Optional.of("pass w\u00f6rd");
                           case "bad" -> Optional.of("guess");
+                          case "repeated" -> Optional.of("with\ttab");
                           default -> Optional.empty();
                         }));
-        for (String secret : List.of("good", "bad", "missing")) {
+        for (String secret : List.of("good", "bad", "repeated", "missing")) {
           ZoneSecurity security =
               new ZoneSecurity(
                   Optional.empty(),
@@ -366,6 +367,9 @@ final class TlsPolicyTest {
               case "bad" ->
                   assertThat(outcome.reply())
                       .startsWith("451 4.7.8 Login at 127.0.0.1 [127.0.0.1] failed: 535 5.7.8");
+              case "repeated" ->
+                  assertThat(outcome.reply())
+                      .endsWith("failed: 501 (text left out, because it repeats the password)");
               default ->
                   assertThat(outcome.reply())
                       .startsWith("451 4.3.5 Secret missing for the login at 127.0.0.1:");

@@ -128,17 +128,23 @@ final class SinkSession {
   private boolean login(String command) throws IOException {
     SmtpSink.Login login = sink.options().login().orElseThrow();
     List<String> given;
+    String last = command;
     if (command.startsWith("PLAIN ")) {
       given = List.of(decoded(command.substring("PLAIN ".length())).split("\0", -1)).subList(1, 3);
     } else {
       channel.reply("334 VXNlcm5hbWU6");
       String user = decoded(channel.line());
       channel.reply("334 UGFzc3dvcmQ6");
-      given = List.of(user, decoded(channel.line()));
+      last = channel.line();
+      given = List.of(user, decoded(last));
     }
     authenticated =
         command.startsWith(login.mechanism())
             && given.equals(List.of(login.user(), login.password()));
+    if (given.getLast().contains("\t")) {
+      // Some hosts repeat a line that they cannot use.
+      return reply("501 5.5.4 Invalid parameter " + last);
+    }
     return reply(authenticated ? "235 2.7.0 Ok" : "535 5.7.8 Wrong user or password");
   }
 

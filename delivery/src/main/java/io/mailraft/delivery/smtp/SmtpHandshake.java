@@ -258,11 +258,12 @@ final class SmtpHandshake implements ConnectionPhase {
       listener.ready();
       return;
     }
-    Optional<String> line = options.login().orElseThrow().next(reply);
+    SmtpLogin login = options.login().orElseThrow();
+    Optional<String> line = login.next(reply);
     if (line.isPresent()) {
       connection.sendLine(line.get(), settings.get(ReceiverKey.COMMAND_TIMEOUT));
     } else {
-      failLogin(reply.text());
+      failLogin(login.withoutPassword(reply));
     }
   }
 
