@@ -51,6 +51,13 @@ final class MessageSearch {
   private int checks;
   private int pageBytes;
 
+  /**
+   * Messages that the caller may not access. They have a limit of their own. Otherwise a caller
+   * could use all checks but one, and the end of the page would show whether there is such a
+   * message.
+   */
+  private int skipped;
+
   MessageSearch(
       MessageHistory history, List<TimelineReader> shards, MessageQuery query, int limit) {
     this.history = history;
@@ -86,6 +93,7 @@ final class MessageSearch {
         if (matches.size() >= limit
             || pageBytes >= PAGE_BYTES_MAX
             || checks >= CHECKS_MAX
+            || skipped >= CHECKS_MAX
             || System.nanoTime() - endNanos >= 0) {
           return new MessagePage(matches, Optional.of(bound));
         }
@@ -121,10 +129,13 @@ final class MessageSearch {
   }
 
   private void check(MessageId id, List<Integer> seqs) {
-    checks++;
-    Optional<MessageSummary> message =
-        history.find(shards.get(id.shard()), id).filter(query::matches);
+    Optional<MessageSummary> message = history.find(shards.get(id.shard()), id);
     if (message.isEmpty()) {
+      skipped++;
+      return;
+    }
+    checks++;
+    if (!query.matches(message.get())) {
       return;
     }
     List<ListedDelivery> matching = new ArrayList<>();

@@ -206,6 +206,26 @@ class MessageHistoryTest {
   }
 
   @Test
+  void i13_the_end_of_a_page_does_not_reveal_a_message_of_another_account() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      Queue queue = cluster.startAll().queue("n1");
+      Envelope.Builder envelope =
+          Envelope.newBuilder().setSendAtMillis(System.currentTimeMillis() + 86_400_000);
+      submit(queue, envelope.setUser("bank").build());
+      // The messages of the account and their deliveries use all checks of a page but one.
+      for (int i = 0; i < 11; i++) {
+        try (Upload upload = queue.begin()) {
+          upload.write(ByteBuffer.wrap(body(100)));
+          upload.commit(envelope.setUser("shop").build(), recipients(908));
+        }
+      }
+      MessagePage page =
+          queue.history(OwnerFilter.of("shop")).search(in(ZONE, State.HELD), Optional.empty(), 10);
+      assertThat(page.next()).isEmpty();
+    }
+  }
+
+  @Test
   void i13_a_record_with_a_large_row_does_not_enter_the_log() {
     String text = "x".repeat(17_000);
     ByteString id = new MessageId(1, 0).toByteString();
