@@ -12,8 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
@@ -66,6 +69,7 @@ public final class RaftPortConnections implements AutoCloseable {
   /** Callers of the open connections over which a node has authenticated. */
   private final Set<SocketAddress> members = ConcurrentHashMap.newKeySet();
 
+  private final Map<EventLoop, UnauthenticatedTurns> turns = new ConcurrentHashMap<>();
   private final AtomicInteger unauthenticatedCalls = new AtomicInteger();
   private final AtomicLong sessionContexts = new AtomicLong();
   private volatile Optional<OpenSslServerSessionContext> sessions = Optional.empty();
@@ -187,7 +191,19 @@ public final class RaftPortConnections implements AutoCloseable {
     if (caller == null) {
       return; // The caller has disconnected.
     }
-    channel.pipeline().addFirst(new CallLimiter(caller));
+    channel
+        .pipeline()
+        .addFirst(
+            new ChannelInitializer<>() {
+              @Override
+              protected void initChannel(Channel registered) {
+                ChannelHandler input =
+                    turns
+                        .computeIfAbsent(registered.eventLoop(), UnauthenticatedTurns::new)
+                        .newHandler(() -> members.contains(caller));
+                registered.pipeline().addFirst(input, new CallLimiter(caller));
+              }
+            });
     Runnable close = () -> channel.eventLoop().execute(() -> closeAtOnce(channel));
     unauthenticated.add(caller, close);
     open.put(caller, new Connection(close, Optional.empty()));

@@ -1,9 +1,12 @@
 package io.mailraft.queue.raft.ratis;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.testkit.PeerCertificate;
+import io.mailraft.testkit.cluster.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -11,11 +14,24 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RaftPortConnectionsTest {
   private static final int CONNECTIONS = 600;
@@ -148,6 +164,70 @@ class RaftPortConnectionsTest {
         server.shutdownNow().awaitTermination();
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void i13_an_event_loop_serves_others_between_the_calls_of_a_stranger(
+      boolean tls, @TempDir Path directory) throws Exception {
+    int calls = 1_000;
+    AtomicInteger served = new AtomicInteger();
+    AtomicInteger inTurn = new AtomicInteger();
+    AtomicInteger mostInTurn = new AtomicInteger();
+    class CallMeter extends ServerStreamTracer.Factory {
+      @Override
+      public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        mostInTurn.accumulateAndGet(inTurn.incrementAndGet(), Math::max);
+        ThreadExecutorMap.currentExecutor().execute(() -> inTurn.set(0));
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < 100_000) {
+          Thread.onSpinWait();
+        }
+        served.incrementAndGet();
+        return new ServerStreamTracer() {};
+      }
+    }
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
+            .addStreamTracerFactory(new CallMeter());
+    PeerCertificate issued = PeerCertificate.make(directory, List.of("127.0.0.1"));
+    if (tls) {
+      builder.useTransportSecurity(issued.certificate().toFile(), issued.key().toFile());
+    }
+    // The limit of calls for this many groups admits all of them.
+    try (RaftPortConnections connections = new RaftPortConnections(calls)) {
+      Server server = connections.configure(builder).build().start();
+      try (Socket socket = tls ? secure(connect(server)) : connect(server)) {
+        ByteArrayOutputStream frames = new ByteArrayOutputStream();
+        frames.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
+        frames.writeBytes(new byte[] {0, 0, 0, SETTINGS, 0, 0, 0, 0, 0});
+        // POST, http, "/", and a content type that later calls take from the table of HPACK.
+        byte[] fields = "\203\206\204\137\020application/grpc".getBytes(ISO_8859_1);
+        for (int id = 1; id < 2 * calls; id += 2) {
+          frames.writeBytes(new byte[] {0, 0, (byte) fields.length, HEADERS, 5});
+          frames.writeBytes(new byte[] {0, 0, (byte) (id >> 8), (byte) id});
+          frames.writeBytes(fields);
+          fields = "\203\206\204\276".getBytes(ISO_8859_1);
+        }
+        socket.getOutputStream().write(frames.toByteArray());
+        Await.until(Duration.ofSeconds(60), "all calls are served", () -> served.get() == calls);
+        assertThat(mostInTurn.get()).isLessThan(50);
+      } finally {
+        server.shutdownNow().awaitTermination();
+      }
+    }
+  }
+
+  private static Socket secure(Socket socket) throws Exception {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
+    SSLSocket secure =
+        (SSLSocket)
+            context.getSocketFactory().createSocket(socket, "127.0.0.1", socket.getPort(), true);
+    SSLParameters parameters = secure.getSSLParameters();
+    parameters.setApplicationProtocols(new String[] {"h2"});
+    secure.setSSLParameters(parameters);
+    return secure;
   }
 
   /** Returns the number of the first stream that the server refuses (RFC 9113 7). */
