@@ -82,6 +82,7 @@ final class AdminListener {
         .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
         .childChannelPipelineCustomizer(pipeline -> limit(connections, pipeline.channel()))
         .childChannelPipelineCustomizer(FramingCheck::addTo)
+        .childChannelPipelineCustomizer(ReadTurns::addTo)
         .childChannelPipelineCustomizer(BodyPieces::addTo)
         .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
         .service(

@@ -28,6 +28,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -265,6 +266,43 @@ class HttpServersTest {
         sent.complete(null);
       }
       assertThat(longestTurn.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isBetween(1, 16 << 10);
+    }
+  }
+
+  @Test
+  void i13_the_admin_listener_reads_little_of_a_closed_connection() throws Exception {
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    try (HttpServers servers = open(_ -> {});
+        Socket socket = http2(servers.adminPort())) {
+      try {
+        CompletableFuture<?>[] held =
+            HttpServers.eventLoops().stream()
+                .map(
+                    loop -> {
+                      CompletableFuture<Void> waits = new CompletableFuture<>();
+                      loop.execute(
+                          () -> {
+                            waits.complete(null);
+                            sent.join();
+                          });
+                      return waits;
+                    })
+                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture.allOf(held).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        String ignoredFrames = "000000ff0000000000".repeat(5_000);
+        socket.getOutputStream().write(HexFormat.of().parseHex(ignoredFrames + PING));
+        socket.shutdownOutput();
+      } finally {
+        sent.complete(null);
+      }
+      ByteArrayOutputStream answers = new ByteArrayOutputStream();
+      try {
+        socket.getInputStream().transferTo(answers);
+      } catch (SocketException e) {
+        assertThat(e).hasMessageContaining("reset"); // The node has not read all.
+      }
+      assertThat(HexFormat.of().formatHex(answers.toByteArray()))
+          .doesNotContain("0102030405060708");
     }
   }
 
