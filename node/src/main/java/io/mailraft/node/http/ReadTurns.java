@@ -1,5 +1,6 @@
 package io.mailraft.node.http;
 
+import io.mailraft.node.auth.ClientNetwork;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -9,7 +10,7 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.util.ReferenceCountUtil;
-import java.util.concurrent.TimeUnit;
+import java.net.InetSocketAddress;
 
 /**
  * Limit of the work for one connection in each turn of its event loop (I13). A turn of all
@@ -17,18 +18,24 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A limit of bytes is not enough: an HTTP/2 frame of 13 bytes can repeat a request of several
  * KiB, and TLS releases a whole record at once. The server therefore gets one frame after the
- * other, and the rest waits for the next turn when the time is over. Used only by the event loop.
+ * other, and the rest waits in the {@link TurnLine} when the time is over. Used only by the event
+ * loop.
  */
 final class ReadTurns extends ChannelInboundHandlerAdapter {
   /** Netty's default is 1 MiB, which takes a quarter of a second with TLS key updates. */
   private static final int READ_BYTES_MAX = 8 << 10;
+
+  /** Reached only if a connection waits in the line for tens of thousands of turns. */
+  private static final int WAITING_BYTES_MAX = 64 << 10;
 
   private static final long TURN_NANOS = 200_000;
   private static final int HTTP1_SLICE_BYTES = 2 << 10;
   private static final int FRAME_LENGTH_BYTES = 3;
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
-  /** Input that the server has not got. If there is any, the next turn is scheduled. */
+  private final String client;
+
+  /** Input that the server has not got. If there is any, the connection is in the line. */
   private ByteBuf waiting = Unpooled.EMPTY_BUFFER;
 
   private boolean isHttp1;
@@ -38,9 +45,17 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
   private int lengthBytes;
   private int frameBytesLeft;
 
+  private ReadTurns(String client) {
+    this.client = client;
+  }
+
   /** Adds the handler to the pipeline of a new connection, before its {@link FramingCheck}. */
   static void addTo(ChannelPipeline pipeline) {
-    ReadTurns turns = new ReadTurns();
+    ReadTurns turns =
+        new ReadTurns(
+            pipeline.channel().remoteAddress() instanceof InetSocketAddress remote
+                ? ClientNetwork.of(remote.getAddress())
+                : "");
     pipeline.addBefore(pipeline.context(FramingCheck.class).name(), null, turns);
     pipeline.channel().config().setRecvByteBufAllocator(turns.new ReadSize());
     pipeline.addFirst(new OneRead());
@@ -77,8 +92,8 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
     public MaxMessageHandle newHandle() {
       return new MaxMessageHandle() {
         /**
-         * Reads less than a turn consumes while input waits. Reading cannot be suspended, because
-         * the server uses that switch for its own flow control.
+         * Reads next to nothing while input waits. Reading cannot be suspended, because the server
+         * uses that switch for its own flow control.
          */
         @Override
         public int guess() {
@@ -96,28 +111,47 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
     }
     boolean isScheduled = waiting.isReadable();
     waiting = ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(context.alloc(), waiting, bytes);
-    if (!isScheduled) {
-      takeTurn(context);
+    if (waiting.readableBytes() > WAITING_BYTES_MAX) {
+      discard();
+      var _ = context.pipeline().firstContext().close();
+    } else if (!isScheduled) {
+      TurnLine.serve(context.executor(), new Input(context));
     }
   }
 
-  private void takeTurn(ChannelHandlerContext context) {
-    long startNanos = System.nanoTime();
-    while (waiting.isReadable() && context.channel().isActive()) {
-      context.fireChannelRead(waiting.readRetainedSlice(nextSlice()));
-      if (waiting.isReadable() && System.nanoTime() - startNanos >= TURN_NANOS) {
-        // Unlike other tasks, a scheduled one runs only after the loop has read again.
-        var _ = context.executor().schedule(() -> resume(context), 0, TimeUnit.NANOSECONDS);
-        return;
+  private final class Input implements TurnLine.Connection {
+    private final ChannelHandlerContext context;
+
+    Input(ChannelHandlerContext context) {
+      this.context = context;
+    }
+
+    @Override
+    public String client() {
+      return client;
+    }
+
+    @Override
+    public boolean takeTurn() {
+      long startNanos = System.nanoTime();
+      while (waiting.isReadable() && context.channel().isActive()) {
+        context.fireChannelRead(waiting.readRetainedSlice(nextSlice()));
+        if (waiting.isReadable() && System.nanoTime() - startNanos >= TURN_NANOS) {
+          return true;
+        }
       }
+      discard();
+      return false;
     }
-    discard();
-  }
 
-  private void resume(ChannelHandlerContext context) {
-    if (waiting.isReadable()) {
-      takeTurn(context);
+    @Override
+    public boolean resume() {
+      if (!waiting.isReadable()) {
+        return false;
+      }
+      boolean hasInput = takeTurn();
       context.fireChannelReadComplete();
+      return hasInput;
     }
   }
 

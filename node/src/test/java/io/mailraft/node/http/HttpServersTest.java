@@ -42,13 +42,16 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -269,26 +272,72 @@ class HttpServersTest {
     }
   }
 
+  /** Stops all event loops until a future is complete, so that they find all input at once. */
+  private static void holdEventLoops(CompletableFuture<Void> until) throws Exception {
+    CountDownLatch held = new CountDownLatch(HttpServers.eventLoops().size());
+    for (Executor loop : HttpServers.eventLoops()) {
+      loop.execute(
+          () -> {
+            held.countDown();
+            until.join();
+          });
+    }
+    assertThat(held.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+  }
+
+  @Test
+  void i13_a_turn_of_an_event_loop_does_not_grow_with_its_connections() throws Exception {
+    int connections = Math.min(1_000, 30 * HttpServers.eventLoops().size());
+    ThreadLocal<AtomicInteger> inTurn = ThreadLocal.withInitial(AtomicInteger::new);
+    AtomicInteger mostInTurn = new AtomicInteger();
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    List<Socket> sockets = new ArrayList<>();
+    try (HttpServers servers =
+        open(
+            routes ->
+                routes.service(
+                    "/work",
+                    (context, _) -> {
+                      mostInTurn.accumulateAndGet(inTurn.get().incrementAndGet(), Math::max);
+                      context.eventLoop().execute(() -> inTurn.get().set(0));
+                      long start = System.nanoTime();
+                      while (System.nanoTime() - start < 2_000_000) {
+                        Thread.onSpinWait();
+                      }
+                      return com.linecorp.armeria.common.HttpResponse.of(204);
+                    }))) {
+      try {
+        for (int i = 0; i < connections; i++) {
+          sockets.add(new Socket(LOOPBACK, servers.httpPort()));
+        }
+        Await.until(TIMEOUT, "all are connected", () -> servers.clients().count() == connections);
+        holdEventLoops(sent);
+        String request = "GET /work HTTP/1.1\r\nHost: localhost\r\n\r\n";
+        for (Socket socket : sockets) {
+          socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        }
+        sent.complete(null);
+        for (Socket socket : sockets) {
+          socket.setSoTimeout((int) TIMEOUT.toMillis());
+          assertThat(socket.getInputStream().readNBytes(12)).asString().endsWith("204");
+        }
+        assertThat(mostInTurn.get()).isBetween(1, 10);
+      } finally {
+        sent.complete(null);
+        for (Socket socket : sockets) {
+          socket.close();
+        }
+      }
+    }
+  }
+
   @Test
   void i13_the_admin_listener_reads_little_of_a_closed_connection() throws Exception {
     CompletableFuture<Void> sent = new CompletableFuture<>();
     try (HttpServers servers = open(_ -> {});
         Socket socket = http2(servers.adminPort())) {
       try {
-        CompletableFuture<?>[] held =
-            HttpServers.eventLoops().stream()
-                .map(
-                    loop -> {
-                      CompletableFuture<Void> waits = new CompletableFuture<>();
-                      loop.execute(
-                          () -> {
-                            waits.complete(null);
-                            sent.join();
-                          });
-                      return waits;
-                    })
-                .toArray(CompletableFuture<?>[]::new);
-        CompletableFuture.allOf(held).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        holdEventLoops(sent);
         String ignoredFrames = "000000ff0000000000".repeat(5_000);
         socket.getOutputStream().write(HexFormat.of().parseHex(ignoredFrames + PING));
         socket.shutdownOutput();
