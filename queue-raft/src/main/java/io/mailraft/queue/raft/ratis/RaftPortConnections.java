@@ -16,6 +16,8 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOutboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelPromise;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
@@ -39,6 +41,9 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionCont
  */
 public final class RaftPortConnections implements AutoCloseable {
   private static final int UNAUTHENTICATED_MAX = 512;
+
+  /** Includes replaced connections: the port accepts faster than the event loops can close. */
+  private static final int IN_HEAP_MAX = 2 * UNAUTHENTICATED_MAX;
 
   /** Calls of all connections without authentication, above which each gets {@link #CALLS_MIN}. */
   private static final int UNAUTHENTICATED_CALLS_MAX = 2048;
@@ -68,6 +73,9 @@ public final class RaftPortConnections implements AutoCloseable {
 
   /** Callers of the open connections over which a node has authenticated. */
   private final Set<SocketAddress> members = ConcurrentHashMap.newKeySet();
+
+  /** Accepted connections that their event loop has not yet released. */
+  private final AtomicInteger inHeap = new AtomicInteger();
 
   private final Map<EventLoop, UnauthenticatedTurns> turns = new ConcurrentHashMap<>();
   private final AtomicInteger unauthenticatedCalls = new AtomicInteger();
@@ -109,6 +117,10 @@ public final class RaftPortConnections implements AutoCloseable {
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelRead(ChannelHandlerContext context, Object accepted) {
+                if (inHeap.get() - members.size() >= IN_HEAP_MAX) {
+                  ((Channel) accepted).unsafe().closeForcibly();
+                  return;
+                }
                 add((Channel) accepted);
                 context.fireChannelRead(accepted);
               }
@@ -151,6 +163,11 @@ public final class RaftPortConnections implements AutoCloseable {
       }
     }
 
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+      inHeap.decrementAndGet();
+    }
+
     private void watch(Http2Connection connection) {
       connection.addListener(
           new Http2ConnectionAdapter() {
@@ -181,6 +198,38 @@ public final class RaftPortConnections implements AutoCloseable {
     }
   }
 
+  /**
+   * Keeps gRPC from closing a connection without authentication gracefully. It does so also after a
+   * reset, and its timer keeps the connection in the heap for 10 s.
+   */
+  private final class PromptClose extends ChannelOutboundHandlerAdapter {
+    private final SocketAddress caller;
+
+    PromptClose(SocketAddress caller) {
+      this.caller = caller;
+    }
+
+    /** The first write can already fail. Before it, gRPC has not added its handlers. */
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+      context
+          .pipeline()
+          .addLast(
+              new ChannelOutboundHandlerAdapter() {
+                @Override
+                public void close(ChannelHandlerContext last, ChannelPromise closed) {
+                  if (members.contains(caller)) {
+                    var _ = last.close(closed);
+                  } else {
+                    last.channel().unsafe().close(closed);
+                  }
+                }
+              })
+          .remove(this);
+      var _ = context.write(message, promise);
+    }
+  }
+
   /** Must run on the event loop. {@link Channel#close} would wait for the answer of the caller. */
   private static void closeAtOnce(Channel channel) {
     channel.unsafe().close(channel.unsafe().voidPromise());
@@ -191,6 +240,7 @@ public final class RaftPortConnections implements AutoCloseable {
     if (caller == null) {
       return; // The caller has disconnected.
     }
+    inHeap.incrementAndGet();
     channel
         .pipeline()
         .addFirst(
@@ -201,7 +251,9 @@ public final class RaftPortConnections implements AutoCloseable {
                     turns
                         .computeIfAbsent(registered.eventLoop(), UnauthenticatedTurns::new)
                         .newHandler(() -> members.contains(caller));
-                registered.pipeline().addFirst(input, new CallLimiter(caller));
+                registered
+                    .pipeline()
+                    .addFirst(input, new CallLimiter(caller), new PromptClose(caller));
               }
             });
     Runnable close = () -> channel.eventLoop().execute(() -> closeAtOnce(channel));

@@ -18,13 +18,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerStreamTracer;
+import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import org.apache.ratis.thirdparty.io.netty.util.internal.ThreadExecutorMap;
@@ -38,6 +41,7 @@ class RaftPortConnectionsTest {
   private static final byte HEADERS = 1;
   private static final byte RST_STREAM = 3;
   private static final byte SETTINGS = 4;
+  private static final byte PING = 6;
   private static final byte REFUSED_STREAM = 7;
 
   private final List<Socket> sockets = new ArrayList<>();
@@ -213,6 +217,57 @@ class RaftPortConnectionsTest {
         Await.until(Duration.ofSeconds(60), "all calls are served", () -> served.get() == calls);
         assertThat(mostInTurn.get()).isLessThan(50);
       } finally {
+        server.shutdownNow().awaitTermination();
+      }
+    }
+  }
+
+  /** The timer for the answer would keep each connection in the heap, also after a reset. */
+  @Test
+  void i13_a_connection_without_authentication_is_closed_without_a_ping() throws Exception {
+    try (RaftPortConnections connections = new RaftPortConnections(1)) {
+      Server server = start(connections);
+      try (Socket socket = connect(server)) {
+        socket.setSoTimeout(30_000);
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        for (int first = in.read(); first >= 0; first = in.read()) {
+          int length = first << 16 | in.readUnsignedShort();
+          assertThat(in.readByte()).isNotEqualTo(PING);
+          in.skipNBytes(5 + length);
+          server.shutdown();
+        }
+      } finally {
+        server.shutdownNow().awaitTermination();
+      }
+    }
+  }
+
+  @Test
+  void i13_connections_do_not_pile_up_in_front_of_busy_event_loops() throws Exception {
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
+            .addTransportFilter(
+                new ServerTransportFilter() {
+                  @Override
+                  public Attributes transportReady(Attributes attributes) {
+                    released.join();
+                    return attributes;
+                  }
+                });
+    try (RaftPortConnections connections = new RaftPortConnections(1)) {
+      Server server = connections.configure(builder).build().start();
+      try {
+        byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(US_ASCII);
+        for (int i = 0; i < 3 * CONNECTIONS; i++) {
+          connect(server).getOutputStream().write(preface);
+        }
+        assertThat(readToEnd(connect(server))).isNegative();
+      } finally {
+        released.complete(null);
+        for (Socket socket : sockets) {
+          socket.close();
+        }
         server.shutdownNow().awaitTermination();
       }
     }
