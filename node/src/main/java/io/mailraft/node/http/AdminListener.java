@@ -80,6 +80,7 @@ final class AdminListener {
         .http2MaxStreamsPerConnection(HttpServers.STREAMS_PER_CONNECTION)
         .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
         .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
+        .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
         .childChannelPipelineCustomizer(pipeline -> limit(connections, pipeline.channel()))
         .childChannelPipelineCustomizer(FramingCheck::addTo)
         .childChannelPipelineCustomizer(ReadTurns::addTo)

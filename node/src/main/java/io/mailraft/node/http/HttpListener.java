@@ -105,6 +105,8 @@ final class HttpListener {
             .http2MaxStreamsPerConnection(HttpServers.STREAMS_PER_CONNECTION)
             .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
             .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
+            .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
+            .childChannelPipelineCustomizer(HelloTimer::cancelOnClose)
             .childChannelPipelineCustomizer(new ConnectionAdmission(config)::admit)
             .childChannelPipelineCustomizer(FramingCheck::addTo)
             .childChannelPipelineCustomizer(ReadTurns::addTo)

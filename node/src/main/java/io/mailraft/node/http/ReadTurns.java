@@ -9,8 +9,11 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.ssl.SniHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limit of the work for one connection in each turn of its event loop (I13). A turn of all
@@ -18,8 +21,8 @@ import java.net.InetSocketAddress;
  *
  * <p>A limit of bytes is not enough: an HTTP/2 frame of 13 bytes can repeat a request of several
  * KiB, and TLS releases a whole record at once. The server therefore gets one frame after the
- * other, and the rest waits in the {@link TurnLine} when the time is over. Used only by the event
- * loop.
+ * other, and the rest waits in the {@link TurnLine} when the time is over. A second handler in
+ * front of TLS does the same for handshakes and key updates. Used only by the event loop.
  */
 final class ReadTurns extends ChannelInboundHandlerAdapter {
   /** Netty's default is 1 MiB, which takes a quarter of a second with TLS key updates. */
@@ -29,7 +32,7 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
   private static final int WAITING_BYTES_MAX = 64 << 10;
 
   private static final long TURN_NANOS = 200_000;
-  private static final int HTTP1_SLICE_BYTES = 2 << 10;
+  private static final int SLICE_BYTES = 2 << 10;
   private static final int FRAME_LENGTH_BYTES = 3;
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
@@ -38,7 +41,11 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
   /** Input that the server has not got. If there is any, the connection is in the line. */
   private ByteBuf waiting = Unpooled.EMPTY_BUFFER;
 
-  private boolean isHttp1;
+  private @Nullable Input input;
+
+  /** Whether the input is not HTTP/2, but HTTP/1 or TLS. */
+  private boolean isUnframed;
+
   private int prefaceBytes;
 
   // Position in the current HTTP/2 frame.
@@ -51,13 +58,19 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
 
   /** Adds the handler to the pipeline of a new connection, before its {@link FramingCheck}. */
   static void addTo(ChannelPipeline pipeline) {
-    ReadTurns turns =
-        new ReadTurns(
-            pipeline.channel().remoteAddress() instanceof InetSocketAddress remote
-                ? ClientNetwork.of(remote.getAddress())
-                : "");
+    String client =
+        pipeline.channel().remoteAddress() instanceof InetSocketAddress remote
+            ? ClientNetwork.of(remote.getAddress())
+            : "";
+    ReadTurns turns = new ReadTurns(client);
     pipeline.addBefore(pipeline.context(FramingCheck.class).name(), null, turns);
-    pipeline.channel().config().setRecvByteBufAllocator(turns.new ReadSize());
+    List<ReadTurns> all = List.of(turns);
+    if (pipeline.get(SniHandler.class) != null) {
+      ReadTurns encrypted = new ReadTurns(client);
+      pipeline.addFirst(encrypted);
+      all = List.of(encrypted, turns);
+    }
+    pipeline.channel().config().setRecvByteBufAllocator(new ReadSize(all));
     pipeline.addFirst(new OneRead());
   }
 
@@ -87,7 +100,13 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
   }
 
   /** Size of the one read in each turn. */
-  private final class ReadSize extends DefaultMaxMessagesRecvByteBufAllocator {
+  private static final class ReadSize extends DefaultMaxMessagesRecvByteBufAllocator {
+    private final List<ReadTurns> handlers;
+
+    ReadSize(List<ReadTurns> handlers) {
+      this.handlers = handlers;
+    }
+
     @Override
     public MaxMessageHandle newHandle() {
       return new MaxMessageHandle() {
@@ -97,7 +116,9 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
          */
         @Override
         public int guess() {
-          return waiting.isReadable() ? 1 : READ_BYTES_MAX;
+          return handlers.stream().anyMatch(handler -> handler.waiting.isReadable())
+              ? 1
+              : READ_BYTES_MAX;
         }
       };
     }
@@ -115,7 +136,8 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
       discard();
       var _ = context.pipeline().firstContext().close();
     } else if (!isScheduled) {
-      TurnLine.serve(context.executor(), new Input(context));
+      input = new Input(context);
+      TurnLine.serve(context.executor(), input);
     }
   }
 
@@ -160,11 +182,11 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
     int start = waiting.readerIndex();
     int available = waiting.readableBytes();
     int size = 0;
-    while (!isHttp1 && prefaceBytes < PREFACE.readableBytes() && size < available) {
-      isHttp1 = waiting.getByte(start + size++) != PREFACE.getByte(prefaceBytes++);
+    while (!isUnframed && prefaceBytes < PREFACE.readableBytes() && size < available) {
+      isUnframed = waiting.getByte(start + size++) != PREFACE.getByte(prefaceBytes++);
     }
-    if (isHttp1) {
-      return Math.min(available, HTTP1_SLICE_BYTES);
+    if (isUnframed) {
+      return Math.min(available, SLICE_BYTES);
     }
     while (lengthBytes < FRAME_LENGTH_BYTES && size < available) {
       frameBytesLeft = frameBytesLeft << Byte.SIZE | waiting.getUnsignedByte(start + size++);
@@ -191,5 +213,8 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
   @Override
   public void handlerRemoved(ChannelHandlerContext context) {
     discard();
+    if (input != null) {
+      TurnLine.leave(input);
+    }
   }
 }

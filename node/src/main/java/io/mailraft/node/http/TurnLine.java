@@ -2,13 +2,13 @@ package io.mailraft.node.http;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -39,7 +39,7 @@ final class TurnLine {
     boolean resume();
   }
 
-  private final SequencedMap<String, Queue<Connection>> clients = new LinkedHashMap<>();
+  private final SequencedMap<String, SequencedSet<Connection>> clients = new LinkedHashMap<>();
 
   /** Work on new input since the line was last served. */
   private long workNanos;
@@ -64,8 +64,18 @@ final class TurnLine {
     line.schedule(loop);
   }
 
+  /** Forgets a closed connection. Must be called by its event loop. */
+  static void leave(Connection connection) {
+    LINES
+        .get()
+        .clients
+        .computeIfPresent(
+            connection.client(),
+            (_, line) -> line.remove(connection) && line.isEmpty() ? null : line);
+  }
+
   private void add(Connection connection) {
-    clients.computeIfAbsent(connection.client(), _ -> new ArrayDeque<>()).add(connection);
+    clients.computeIfAbsent(connection.client(), _ -> new LinkedHashSet<>()).add(connection);
   }
 
   private void schedule(EventExecutor loop) {
@@ -81,8 +91,8 @@ final class TurnLine {
     long startNanos = System.nanoTime();
     try {
       while (!clients.isEmpty() && System.nanoTime() - startNanos < TURN_NANOS) {
-        Map.Entry<String, Queue<Connection>> client = clients.pollFirstEntry();
-        Connection connection = client.getValue().remove();
+        Map.Entry<String, SequencedSet<Connection>> client = clients.pollFirstEntry();
+        Connection connection = client.getValue().removeFirst();
         if (!client.getValue().isEmpty()) {
           clients.put(client.getKey(), client.getValue());
         }

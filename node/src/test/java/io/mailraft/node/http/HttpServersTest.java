@@ -21,16 +21,24 @@ import io.mailraft.config.AdminConfig;
 import io.mailraft.config.Cidr;
 import io.mailraft.config.HostPort;
 import io.mailraft.config.HttpConfig;
+import io.mailraft.node.auth.AccessFixtures;
+import io.mailraft.node.auth.FileWatcher;
 import io.mailraft.node.auth.ListenerSecurity;
+import io.mailraft.node.auth.TlsIdentity;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.AbstractSniHandler;
+import io.netty.handler.ssl.SniCompletionEvent;
+import io.netty.handler.ssl.SniHandler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -41,6 +49,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -62,8 +71,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests access control of the HTTP and admin listeners. */
 @Tag("slow")
@@ -100,6 +112,18 @@ class HttpServersTest {
   }
 
   private static HttpServers open(Consumer<ServerBuilder> routes) throws IOException {
+    return open(ListenerSecurity.NONE, routes);
+  }
+
+  private static ListenerSecurity tls(Path directory, FileWatcher watcher) throws Exception {
+    TlsIdentity identity =
+        new TlsIdentity(
+            AccessFixtures.pem(AccessFixtures.certificate(directory.resolve("tls"))), watcher);
+    return new ListenerSecurity(Optional.empty(), Optional.of(identity), Optional.empty());
+  }
+
+  private static HttpServers open(ListenerSecurity security, Consumer<ServerBuilder> routes)
+      throws IOException {
     return new HttpServers(
         new HttpConfig(new HostPort(LOOPBACK, 0), List.of()),
         new AdminConfig(new HostPort(LOOPBACK, 0)),
@@ -107,7 +131,7 @@ class HttpServersTest {
         TOKEN,
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
         Optional::empty,
-        ListenerSecurity.NONE,
+        security,
         routes);
   }
 
@@ -320,6 +344,119 @@ class HttpServersTest {
         for (Socket socket : sockets) {
           socket.setSoTimeout((int) TIMEOUT.toMillis());
           assertThat(socket.getInputStream().readNBytes(12)).asString().endsWith("204");
+        }
+        assertThat(mostInTurn.get()).isBetween(1, 10);
+      } finally {
+        sent.complete(null);
+        for (Socket socket : sockets) {
+          socket.close();
+        }
+      }
+    }
+  }
+
+  @Test
+  void i13_a_listener_accepts_few_connections_while_the_event_loops_are_busy() throws Exception {
+    int connections = 120;
+    CompletableFuture<Channel> listener = new CompletableFuture<>();
+    CompletableFuture<Void> counted = new CompletableFuture<>();
+    List<Socket> sockets = new ArrayList<>();
+    try (HttpServers servers =
+        open(
+            routes ->
+                routes.childChannelPipelineCustomizer(
+                    pipeline -> listener.complete(pipeline.channel().parent())))) {
+      try {
+        assertThat(status(servers, "/healthz")).isEqualTo(200);
+        holdEventLoops(counted);
+        for (int i = 0; i < connections; i++) {
+          sockets.add(new Socket(LOOPBACK, servers.httpPort()));
+        }
+        for (int turn = 0; turn < connections; turn++) {
+          listener.get().eventLoop().schedule(() -> {}, 0, TimeUnit.NANOSECONDS).get();
+        }
+        assertThat(servers.connections()).isLessThan(100);
+        counted.complete(null);
+        Await.until(TIMEOUT, "all are admitted", () -> servers.clients().count() == connections);
+      } finally {
+        counted.complete(null);
+        for (Socket socket : sockets) {
+          socket.close();
+        }
+      }
+    }
+  }
+
+  @Test
+  void i13_no_timer_keeps_a_connection_that_closed_before_its_handshake(@TempDir Path directory)
+      throws Exception {
+    CompletableFuture<SniHandler> handler = new CompletableFuture<>();
+    try (FileWatcher watcher = new FileWatcher();
+        HttpServers servers =
+            open(
+                tls(directory, watcher),
+                routes ->
+                    routes.childChannelPipelineCustomizer(
+                        pipeline -> handler.complete(pipeline.get(SniHandler.class))))) {
+      new Socket(LOOPBACK, servers.httpPort()).close();
+      Field field = AbstractSniHandler.class.getDeclaredField("timeoutFuture");
+      field.setAccessible(true);
+      Future<?> timer = (Future<?>) field.get(handler.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+      Await.until(TIMEOUT, "the timer has ended", timer::isDone);
+      assertThat(timer).isCancelled();
+    }
+  }
+
+  @Test
+  void i13_a_turn_of_an_event_loop_does_not_grow_with_its_handshakes(@TempDir Path directory)
+      throws Exception {
+    int connections = Math.min(1_000, 30 * HttpServers.eventLoops().size());
+    ThreadLocal<AtomicInteger> inTurn = ThreadLocal.withInitial(AtomicInteger::new);
+    AtomicInteger mostInTurn = new AtomicInteger();
+    class SlowHandshake extends ChannelInboundHandlerAdapter {
+      @Override
+      public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof SniCompletionEvent) {
+          mostInTurn.accumulateAndGet(inTurn.get().incrementAndGet(), Math::max);
+          context.executor().execute(() -> inTurn.get().set(0));
+          long start = System.nanoTime();
+          while (System.nanoTime() - start < 2_000_000) {
+            Thread.onSpinWait();
+          }
+        }
+        context.fireUserEventTriggered(event);
+      }
+    }
+    SSLEngine client = SSLContext.getDefault().createSSLEngine();
+    client.setUseClientMode(true);
+    ByteBuffer hello = ByteBuffer.allocate(client.getSession().getPacketBufferSize());
+    client.wrap(ByteBuffer.allocate(0), hello);
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    List<Socket> sockets = new ArrayList<>();
+    try (FileWatcher watcher = new FileWatcher();
+        HttpServers servers =
+            open(
+                tls(directory, watcher),
+                routes ->
+                    routes.childChannelPipelineCustomizer(
+                        pipeline ->
+                            pipeline.addAfter(
+                                pipeline.context(SniHandler.class).name(),
+                                null,
+                                new SlowHandshake())))) {
+      try {
+        for (int i = 0; i < connections; i++) {
+          sockets.add(new Socket(LOOPBACK, servers.httpPort()));
+        }
+        Await.until(TIMEOUT, "all are connected", () -> servers.clients().count() == connections);
+        holdEventLoops(sent);
+        for (Socket socket : sockets) {
+          socket.getOutputStream().write(hello.array(), 0, hello.position());
+        }
+        sent.complete(null);
+        for (Socket socket : sockets) {
+          socket.setSoTimeout((int) TIMEOUT.toMillis());
+          assertThat(socket.getInputStream().read()).as("type of a handshake record").isEqualTo(22);
         }
         assertThat(mostInTurn.get()).isBetween(1, 10);
       } finally {
