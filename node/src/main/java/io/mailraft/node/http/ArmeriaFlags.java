@@ -17,6 +17,12 @@ public final class ArmeriaFlags implements FlagsProvider {
     return 0;
   }
 
+  /** The timer would keep the request of a closed connection. See {@link LingeringClose}. */
+  @Override
+  public Long defaultHttp1ConnectionCloseDelayMillis() {
+    return 0L;
+  }
+
   @Override
   public String routeCacheSpec() {
     return OFF;

@@ -151,6 +151,11 @@ final class FramingCheck extends ByteToMessageDecoder {
     }
   }
 
+  /** Returns whether the body of a request is incomplete. */
+  boolean isInBody() {
+    return state != State.HEAD && state != State.REJECTED;
+  }
+
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }

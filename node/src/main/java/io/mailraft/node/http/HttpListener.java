@@ -111,6 +111,7 @@ final class HttpListener {
             .childChannelPipelineCustomizer(FramingCheck::addTo)
             .childChannelPipelineCustomizer(ReadTurns::addTo)
             .childChannelPipelineCustomizer(BodyPieces::addTo)
+            .childChannelPipelineCustomizer(LingeringClose::addTo)
             .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
             .childChannelPipelineCustomizer(
                 pipeline -> UnreadTimeout.addTo(pipeline, UnreadTimeout.INTERVAL))

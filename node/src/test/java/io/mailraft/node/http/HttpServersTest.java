@@ -469,6 +469,27 @@ class HttpServersTest {
   }
 
   @Test
+  void i13_no_timer_of_armeria_keeps_the_last_request_of_a_connection() {
+    assertThat(Flags.defaultHttp1ConnectionCloseDelayMillis()).isZero();
+  }
+
+  @Test
+  void a_client_can_send_its_whole_body_before_it_reads_an_early_last_response() throws Exception {
+    int bodyBytes = 8 << 20;
+    try (HttpServers servers = open(_ -> {});
+        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
+      String head =
+          "POST /missing HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ";
+      socket
+          .getOutputStream()
+          .write((head + bodyBytes + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+      socket.getOutputStream().write(new byte[bodyBytes]);
+      assertThat(socket.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 404");
+    }
+  }
+
+  @Test
   void i13_the_admin_listener_reads_little_of_a_closed_connection() throws Exception {
     CompletableFuture<Void> sent = new CompletableFuture<>();
     try (HttpServers servers = open(_ -> {});
