@@ -659,7 +659,7 @@ public final class ConnectionAttempt implements HostExchange {
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(decoder, new SmtpRequestEncoder());
+                    channel.pipeline().addLast(new ReplyTurns(), decoder, new SmtpRequestEncoder());
                   }
                 });
     SocketAddress local =

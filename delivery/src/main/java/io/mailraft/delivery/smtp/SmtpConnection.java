@@ -15,6 +15,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.smtp.SmtpRequest;
@@ -256,7 +257,10 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
 
   void secure(SslHandler handler) {
     attemptTimer.onHandshakeStart();
-    channel.pipeline().addFirst(new TlsOverheadLimit(), handler);
+    ChannelPipeline pipeline = channel.pipeline();
+    String first = pipeline.context(ReplyTurns.class).name();
+    pipeline.addAfter(first, null, handler);
+    pipeline.addAfter(first, null, new TlsOverheadLimit());
   }
 
   /** Closes the connection with QUIT. For the engine the connection is over at once. */
