@@ -141,6 +141,17 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /**
+   * Holds the event back while input waits. After a read without a result, the decoder of TLS asks
+   * for more input, also if the server has paused reading.
+   */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    if (!waiting.isReadable()) {
+      context.fireChannelReadComplete();
+    }
+  }
+
   private final class Input implements TurnLine.Connection {
     private final ChannelHandlerContext context;
 
@@ -172,7 +183,10 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
         return false;
       }
       boolean hasInput = takeTurn();
-      context.fireChannelReadComplete();
+      // HTTP/2 sends its answers at this event.
+      if (!hasInput || !isUnframed) {
+        context.fireChannelReadComplete();
+      }
       return hasInput;
     }
   }
