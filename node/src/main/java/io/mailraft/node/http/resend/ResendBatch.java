@@ -53,20 +53,20 @@ final class ResendBatch implements BatchEndpoint.Format {
       errors.put(index, apiError);
     }
 
-    /** Returns the error for valid emails that were refused. A permanent refusal comes first. */
+    /** Returns the error for valid emails that were refused; 503 if a repetition can send more. */
     private ApiException incomplete() {
       String count =
           "%d of %d emails were not accepted".formatted(errors.size(), errors.size() + ids.size());
       for (ApiError error : errors.values()) {
-        if (error.status().isClientError() && error.retryAfter().isEmpty()) {
-          return new ApiException(error.status(), error.code(), count + ": " + error.message());
+        if (!error.status().isClientError() || error.retryAfter().isPresent()) {
+          return new ApiException(
+              HttpStatus.SERVICE_UNAVAILABLE,
+              error.code(),
+              count + "; repeat the batch with the same idempotency key: " + error.message());
         }
       }
       ApiError first = errors.values().iterator().next();
-      return new ApiException(
-          HttpStatus.SERVICE_UNAVAILABLE,
-          first.code(),
-          count + "; repeat the batch with the same idempotency key: " + first.message());
+      return new ApiException(first.status(), first.code(), count + ": " + first.message());
     }
 
     @Override
