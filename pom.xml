@@ -640,10 +640,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire-plugin.version}</version>
         <configuration>
-          <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. Without bytecode verification, which
-               only finds faults of a compiler, they need a tenth less CPU time. -->
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1
-            -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
+          <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. -->
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <excludedGroups>${mailraft.tests.excluded}</excludedGroups>
@@ -689,7 +687,7 @@
     </profile>
     <!-- The formatter parses with the compiler of the JVM that runs Maven, so it can only read Java 25 on 25. CI runs it there.
          The compiler itself runs in that JVM too, which .mvn/jvm.config opens for Error Prone: warm, it needs much less time.
-         The same file switches off the C2 compiler, which would take more time than it saves, and bytecode verification. -->
+         The same file switches off the C2 compiler, which would take more time than it saves. -->
     <profile>
       <id>format</id>
       <activation>
