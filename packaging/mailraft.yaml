@@ -1,5 +1,5 @@
 # Settings of this Mailraft node. The node is reachable from this machine only, until you change "listen" below.
-# "mailraft config get --effective" prints the values in force. All keys: docs/configuration.md in the documentation of the package.
+# "mailraft config get --effective" prints the values in force. All keys: docs/reference/configuration.md in the documentation of the package.
 # Files in conf.d beside this one, like conf.d/10-smtp.yaml, are merged into it.
 
 node:

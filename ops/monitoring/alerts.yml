@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/metrics.md shows how to use them.
+# Alert rules for Prometheus. docs/reference/metrics.md shows how to use them.
 # Each alert says what it means (description), what to do (remedy), and which page of the documentation has more (runbook). The job that
 # scrapes the nodes must be called mailraft.
 groups:
@@ -12,7 +12,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: The node is down, or Prometheus cannot reach its HTTP listener. A cluster of three nodes still accepts mail without one, but not without two.
           remedy: Start the node. If it does not start, its log names the reason; if its disk is lost, run "mailraft node rejoin" there first.
-          runbook: docs/alerts/node-down.md
+          runbook: docs/operate/alerts/node-down.md
 
       - alert: MailraftNotReady
         expr: mailraft_queue_ready == 0
@@ -22,7 +22,7 @@ groups:
           summary: "{{ $labels.instance }} accepts no mail"
           description: The node has no majority, a nearly full disk, or a replica that is far behind. Clients get a temporary error and try again.
           remedy: Ask the node for the reason with "curl http://NODE:8080/readyz" or "mailraft status". Do not restart it because of this alert.
-          runbook: docs/alerts/not-ready.md
+          runbook: docs/operate/alerts/not-ready.md
 
       - alert: MailraftNoLeader
         expr: max by (group) (mailraft_raft_leading) == 0
@@ -32,7 +32,7 @@ groups:
           summary: "{{ $labels.group }} has no leader"
           description: Most nodes of the cluster are down or cannot reach each other, so no mail is accepted. Mail that was accepted before is safe.
           remedy: Start the missing nodes, and check the network between the Raft ports.
-          runbook: docs/alerts/no-leader.md
+          runbook: docs/operate/alerts/no-leader.md
 
       - alert: MailraftDiskNearlyFull
         expr: mailraft_disk_free_bytes < 2e9
@@ -42,7 +42,7 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space"
           description: Below queue.minFreeBytes, the node accepts no more mail. Delivery continues.
           remedy: Free disk space or enlarge the disk. "mailraft top" shows whether a backlog needs the space; queue.timeline limits the space for the history of messages.
-          runbook: docs/alerts/disk-nearly-full.md
+          runbook: docs/operate/alerts/disk-nearly-full.md
 
       - alert: MailraftZoneUnserved
         expr: max(mailraft_zones_unserved) > 0
@@ -52,7 +52,7 @@ groups:
           summary: "{{ $value }} zones have no node that can send their mail"
           description: The nodes with the addresses of the zone's pool are down, or no node has these addresses. The mail waits and expires in the end.
           remedy: "\"mailraft status\" names the zones (UNSERVED). Start the nodes with their addresses, or change the pool with \"mailraft config apply\"."
-          runbook: docs/alerts/zone-unserved.md
+          runbook: docs/operate/alerts/zone-unserved.md
 
       - alert: MailraftBacklogGrows
         expr: |
@@ -64,7 +64,7 @@ groups:
           summary: "zone {{ $labels.zone }} has {{ $value }} queued deliveries, and their number grows"
           description: More mail arrives than the zone can send. A throttle, its connections or a slow site limits the zone.
           remedy: "\"mailraft top\" shows what the sites wait for, and \"mailraft why ID\" explains a single message. Raise the limit, or move mail to another zone."
-          runbook: docs/alerts/backlog-grows.md
+          runbook: docs/operate/alerts/backlog-grows.md
 
       - alert: MailraftMailDeferred
         expr: |
@@ -77,7 +77,7 @@ groups:
           summary: "most attempts of zone {{ $labels.zone }} fail for now"
           description: Receivers refuse the mail temporarily, or do not answer. The mail is retried, and it expires if this lasts for days.
           remedy: "\"mailraft top\" lists the sites with the most refusals and their replies; \"mailraft trace SITE\" shows the conversation."
-          runbook: docs/alerts/mail-deferred.md
+          runbook: docs/operate/alerts/mail-deferred.md
 
       - alert: MailraftBounceRateHigh
         expr: |
@@ -90,7 +90,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the mail of zone {{ $labels.zone }} bounces"
           description: Receivers block senders whose mail often bounces. Usually a list of recipients is old, or a receiver rejects all mail of this cluster.
           remedy: The metric mailraft_delivery_refusals_total shows the categories. For recipient_unknown, stop the campaign and clean its list; for others, read the replies in "mailraft top".
-          runbook: docs/alerts/bounce-rate-high.md
+          runbook: docs/operate/alerts/bounce-rate-high.md
 
       - alert: MailraftSourceBlocklisted
         expr: sum by (zone) (increase(mailraft_delivery_blocklistings_total[1h])) > 0
@@ -99,7 +99,7 @@ groups:
           summary: "a receiver has blocklisted an address of zone {{ $labels.zone }}"
           description: The address is not used for this receiver for some hours. Other addresses of the pool take over; without one, the mail waits.
           remedy: "\"mailraft status\" shows address, receiver and reply. Follow the link in the reply to have the address removed, and find out which mail has caused it."
-          runbook: docs/alerts/source-blocklisted.md
+          runbook: docs/operate/alerts/source-blocklisted.md
 
       - alert: MailraftDomainCheckFailed
         expr: max(mailraft_domain_checks_failed) > 0
@@ -109,7 +109,7 @@ groups:
           summary: "{{ $value }} sender domains fail the checks of large receivers"
           description: SPF, DKIM, DMARC or reverse DNS does not fit, so receivers put the mail into spam folders or reject it.
           remedy: "\"mailraft top\" names the domains. \"mailraft check DOMAIN\" shows the DNS records to publish."
-          runbook: docs/alerts/domain-check-failed.md
+          runbook: docs/operate/alerts/domain-check-failed.md
 
       - alert: MailraftWebhookDelayed
         expr: max by (webhook) (mailraft_webhook_lag_seconds) > 900
@@ -119,7 +119,7 @@ groups:
           summary: "webhook {{ $labels.webhook }} is {{ $value | humanizeDuration }} behind"
           description: The application does not accept events, or not fast enough. Events are kept and sent later.
           remedy: "\"mailraft webhook list\" shows the last error. After a correction, \"mailraft webhook retry NAME\" sends at once."
-          runbook: docs/alerts/webhook-delayed.md
+          runbook: docs/operate/alerts/webhook-delayed.md
 
       - alert: MailraftHookFailing
         expr: sum by (hook) (rate(mailraft_hook_calls_seconds_count{result!="success"}[5m])) > 0
@@ -129,7 +129,7 @@ groups:
           summary: "hook {{ $labels.hook }} fails"
           description: Clients get a temporary error, or mail passes without this check, as "onError" in the cluster document says.
           remedy: The log of the nodes has the error. Check the program, like rspamd or a milter, on the machine of the node.
-          runbook: docs/alerts/hook-failing.md
+          runbook: docs/operate/alerts/hook-failing.md
 
       - alert: MailraftPoisonMessage
         expr: max(mailraft_poison_deliveries) > 0
@@ -138,7 +138,7 @@ groups:
           summary: "{{ $value }} deliveries are held as poison"
           description: Nodes have crashed or stalled four times while they worked on the same message. Other mail is delivered.
           remedy: Run "mailraft why" for the held messages, correct the cause, and release or cancel them.
-          runbook: docs/alerts/poison-message.md
+          runbook: docs/operate/alerts/poison-message.md
 
       - alert: MailraftReplicaBehind
         expr: mailraft_raft_apply_lag_entries > 1000
@@ -148,7 +148,7 @@ groups:
           summary: "{{ $labels.instance }} is {{ $value }} entries behind in {{ $labels.group }}"
           description: The node applies the log too slowly. It is not ready meanwhile, and its loss would not matter, but that of another node would.
           remedy: Compare its disk and CPU with those of the other nodes.
-          runbook: docs/alerts/replica-behind.md
+          runbook: docs/operate/alerts/replica-behind.md
 
       - alert: MailraftCommitsSlow
         expr: histogram_quantile(0.99, sum by (group, le) (rate(mailraft_raft_commit_seconds_bucket[5m]))) > 1
@@ -157,5 +157,5 @@ groups:
         annotations:
           summary: "commits of {{ $labels.group }} take {{ $value | humanizeDuration }}"
           description: Clients wait for the commit of their message. A majority of the nodes has a slow disk, or the network between them is slow.
-          remedy: Check the latency of the disks under the data directories, which need fast fsyncs (docs/durability.md).
-          runbook: docs/alerts/commits-slow.md
+          remedy: Check the latency of the disks under the data directories, which need fast fsyncs (docs/operate/durability.md).
+          runbook: docs/operate/alerts/commits-slow.md

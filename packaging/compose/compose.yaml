@@ -1,4 +1,4 @@
-# Three nodes of Mailraft on one machine. docs/packages.md describes the steps before "docker compose up".
+# Three nodes of Mailraft on one machine. docs/start/installation.md describes the steps before "docker compose up".
 name: mailraft
 
 x-node: &node

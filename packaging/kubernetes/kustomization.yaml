@@ -1,4 +1,4 @@
-# Three nodes of Mailraft. docs/packages.md describes the steps before "kubectl apply -k .".
+# Three nodes of Mailraft. docs/start/installation.md describes the steps before "kubectl apply -k .".
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

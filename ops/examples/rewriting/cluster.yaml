@@ -1,4 +1,4 @@
-# Mail of servers and staff that leaves a company. See docs/rewriting.md.
+# Mail of servers and staff that leaves a company. See docs/operate/rewriting.md.
 zones:
   default: {}
 rewriting:

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 /**
  * Keys and values of one text, with the format level that each of them requires of the cluster
- * (docs/compatibility.md).
+ * (docs/internals/format-changes.md).
  *
  * <p>A key is written as the path to it: {@code zones.*.pool[].address}, with {@code *} for names
  * that the operator chooses. An enum value is appended to its key: {@code zones.*.ipv6=never}.

@@ -2,7 +2,8 @@ package io.mailraft.config;
 
 /**
  * Limits of the structure of a message, which acceptance, rewriting and delivery share (I13). They
- * are not settings, because real mail stays far below them. docs/limits.md describes them.
+ * are not settings, because real mail stays far below them. docs/reference/input-limits.md
+ * describes them.
  */
 public final class MimeLimits {
   /** Fields in the header section of a message or of a part. */

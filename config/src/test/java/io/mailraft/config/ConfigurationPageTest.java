@@ -16,7 +16,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** docs/configuration.md lists every key with the default and the range that the readers have. */
+/**
+ * docs/reference/configuration.md lists every key with the default and the range that the readers
+ * have.
+ */
 final class ConfigurationPageTest {
   private static final Pattern ROW =
       Pattern.compile("\\| `([^`]+)` \\| ([^|]+) \\| ([^|]+) \\| [^|]+ \\|");
@@ -28,7 +31,9 @@ final class ConfigurationPageTest {
   private record Row(String defaultValue, String range) {}
 
   private static Map<String, Row> rows() throws IOException {
-    Path page = Path.of(System.getProperty("mailraft.root", "..")).resolve("docs/configuration.md");
+    Path page =
+        Path.of(System.getProperty("mailraft.root", ".."))
+            .resolve("docs/reference/configuration.md");
     Map<String, Row> rows = new TreeMap<>();
     for (String line : Files.readAllLines(page)) {
       Matcher row = ROW.matcher(line);
@@ -130,7 +135,7 @@ final class ConfigurationPageTest {
           words.add(path.substring(key.length() + 1));
         }
       }
-      // docs/timelines.md lists the event types.
+      // docs/send/timelines.md lists the event types.
       if (!words.isEmpty() && !range.equals("event types")) {
         assertThat(range.split(", ")).as(key).containsExactlyInAnyOrderElementsOf(words);
       }

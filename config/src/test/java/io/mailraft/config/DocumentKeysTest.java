@@ -85,7 +85,7 @@ final class DocumentKeysTest {
             known.keySet().stream().collect(Collectors.toMap(path -> path, DocumentKeys::since)));
     if (!problems.isEmpty()) {
       fail(
-          "older nodes would not understand the cluster document; see docs/compatibility.md:\n"
+          "older nodes would not understand the cluster document; see docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
   }

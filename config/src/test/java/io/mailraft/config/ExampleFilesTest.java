@@ -96,7 +96,7 @@ final class ExampleFilesTest {
   void the_document_of_the_page_loads() throws Exception {
     String page =
         Files.readString(
-            EXAMPLES.resolve("../../docs/cluster-document.md"), StandardCharsets.UTF_8);
+            EXAMPLES.resolve("../../docs/reference/cluster-document.md"), StandardCharsets.UTF_8);
     int begin = page.indexOf("```yaml\n") + "```yaml\n".length();
     ClusterDocumentSettings settings =
         ClusterDocumentYaml.parse(page.substring(begin, page.indexOf("```", begin)), "page");

@@ -2,7 +2,7 @@
 #   mailraft start -d DIR         (DIR is the directory of this file)
 #   mailraft status -d DIR
 #
-# docs/configuration.md lists all keys. "mailraft config get --effective -d DIR" prints the values in force.
+# docs/reference/configuration.md lists all keys. "mailraft config get --effective -d DIR" prints the values in force.
 # Files in conf.d beside this one, like conf.d/10-smtp.yaml, are merged into it.
 
 node:
@@ -29,7 +29,7 @@ log:
   level: info                   # error, warn, info or debug
   format: text                  # text or json
 
-# The first cluster document. After the first start, change it with "mailraft config apply" (docs/cluster-document.md).
+# The first cluster document. After the first start, change it with "mailraft config apply" (docs/reference/cluster-document.md).
 zones:
   default:
     connections: 50             # all deliveries together

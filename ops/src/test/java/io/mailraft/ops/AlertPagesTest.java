@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the alert rules and their pages in the documentation belong together. */
 class AlertPagesTest {
-  private static final Path DOCUMENTATION = Path.of("..", "docs");
+  private static final Path DOCUMENTATION = Path.of("..", "docs", "operate");
   private static final Pattern ALERT_WITH_RUNBOOK =
       Pattern.compile("(?s)- alert: (\\w+)\\n(?:(?!- alert: ).)*?runbook: (\\S+)\\n");
 
@@ -30,14 +30,14 @@ class AlertPagesTest {
     assertThat(runbooks).hasSize(rules.split("- alert: ", -1).length - 1);
     Path directory = DOCUMENTATION.resolve("alerts");
     try (Stream<Path> pages = Files.list(directory)) {
-      assertThat(pages.map(page -> "docs/alerts/" + page.getFileName()))
+      assertThat(pages.map(page -> "docs/operate/alerts/" + page.getFileName()))
           .containsExactlyInAnyOrderElementsOf(runbooks.values());
     }
-    String index = Files.readString(DOCUMENTATION.resolve("failures.md"));
+    String index = Files.readString(DOCUMENTATION.resolve("troubleshooting.md"));
     for (Map.Entry<String, String> alert : runbooks.entrySet()) {
       String words = alert.getKey().substring("Mailraft".length());
       String page = words.replaceAll("(?<=.)([A-Z])", "-$1").toLowerCase(Locale.ROOT) + ".md";
-      assertThat(alert.getValue()).isEqualTo("docs/alerts/" + page);
+      assertThat(alert.getValue()).isEqualTo("docs/operate/alerts/" + page);
       assertThat(index).contains("(alerts/" + page + ")");
       assertThat(Files.readString(directory.resolve(page)).lines())
           .startsWith("# " + alert.getKey())

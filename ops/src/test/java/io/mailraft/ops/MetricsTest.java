@@ -40,7 +40,7 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MetricsTest {
-  private static final Path PAGE = Path.of("..", "docs", "metrics.md");
+  private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");
   private static final Pattern DOCUMENTED =
       Pattern.compile("\\| `([a-z_0-9]+)`(?: \\\\\\*)? \\| (\\w+) \\|.*");
   private static final Pattern TYPE = Pattern.compile("# TYPE (\\w+) (\\w+)");

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 
 /**
  * Filter that keeps records, fields and values out of the logs until every node that ever joined
- * supports them (docs/compatibility.md).
+ * supports them (docs/internals/format-changes.md).
  *
  * <p>A node announces its format level when it joins. Nodes of the releases before format levels
  * announce the record kinds that they know.

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 
 /**
  * Injector of {@link FaultKind#UPGRADE}: restarts nodes with their other build, as
- * docs/compatibility.md describes. The next node follows when the last one is ready. Every second
- * node is drained first.
+ * docs/operate/upgrades.md describes. The next node follows when the last one is ready. Every
+ * second node is drained first.
  */
 final class RollingUpgrade implements FaultInjector {
   private final LocalCluster cluster;

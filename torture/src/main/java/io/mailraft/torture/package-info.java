@@ -20,12 +20,12 @@
  * node that ends with an unexpected exit status is a finding.
  *
  * <p>{@code wipe} and {@code corrupt} never damage a majority of the disks at once. The damaged
- * node must refuse to start with the message of docs/durability.md, and {@code mailraft node
- * rejoin} must repair it.
+ * node must refuse to start with the message of docs/operate/durability.md, and {@code mailraft
+ * node rejoin} must repair it.
  *
  * <p>{@code join}, {@code remove}, {@code reinstall} and {@code drain} change the cluster with the
- * commands of docs/nodes.md. They may cause no duplicate. A removed node must stop, refuse to
- * start, and deliver nothing. A seed adds up to two nodes to three, and one to five.
+ * commands of docs/operate/nodes.md. They may cause no duplicate. A removed node must stop, refuse
+ * to start, and deliver nothing. A seed adds up to two nodes to three, and one to five.
  *
  * <p>{@code upgrade} restarts nodes with this build or with the older one of {@code --other}. All
  * nodes start with the older build, and one member keeps it until the end, so that all others can

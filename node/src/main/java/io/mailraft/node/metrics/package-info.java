@@ -1,5 +1,5 @@
 /**
- * Metrics of a node, except those of delivery. {@code docs/metrics.md} lists all of them.
+ * Metrics of a node, except those of delivery. {@code docs/reference/metrics.md} lists all of them.
  *
  * <h2>Purpose</h2>
  *

@@ -56,7 +56,7 @@ class ApiCompatibilityTest {
     List<String> problems = problems(released, current);
     if (!problems.isEmpty()) {
       fail(
-          "clients of the last release could not use the admin API; see docs/compatibility.md:\n"
+          "clients of the last release could not use the admin API; see docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
     assertThat(released).isNotEmpty();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Fuzz tests of the JSON reader and the message composer with Jazzer. By default only the inputs in
  * the resources are tested. With {@code JAZZER_FUZZ=1}, Jazzer generates further inputs until its
- * time limit ({@code docs/http.md}).
+ * time limit ({@code docs/send/zonemta-api.md}).
  */
 @Tag("slow")
 class MessageDraftFuzzTest {

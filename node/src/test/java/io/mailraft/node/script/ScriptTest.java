@@ -308,7 +308,7 @@ class ScriptTest {
   void the_examples_of_the_documentation_are_valid() throws Exception {
     String page =
         Files.readString(
-            Path.of(System.getProperty("mailraft.root", "..")).resolve("docs/plugins.md"));
+            Path.of(System.getProperty("mailraft.root", "..")).resolve("docs/operate/plugins.md"));
     Matcher examples = EXAMPLE.matcher(page);
     int count = 0;
     while (examples.find()) {

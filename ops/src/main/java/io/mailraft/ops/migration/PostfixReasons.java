@@ -23,31 +23,34 @@ final class PostfixReasons {
     BY_PATTERN.put(
         "smtpd_.*restrictions.*|smtpd_restriction_classes|smtpd_reject_.*|.*_reject_code|postscreen_.*"
             + "|smtpd_helo_required|smtpd_sender_login_maps",
-        "access is limited by smtp.allow, accounts and hooks, see docs/access.md and docs/plugins.md");
+        "access is limited by smtp.allow, accounts and hooks, see docs/operate/access-control.md and docs/operate/plugins.md");
     BY_PATTERN.put(
         "smtpd_sasl_.*|cyrus_.*",
-        "the cluster has its own accounts, or asks a hook: docs/accounts.md");
+        "the cluster has its own accounts, or asks a hook: docs/operate/accounts.md");
     BY_PATTERN.put(
         "smtp_tls_CApath",
         "the authorities of the Java runtime are valid; see delivery.authorities");
     BY_PATTERN.put(
         ".*tls.*(protocols|ciphers|exclude|curve|dh).*|tls_.*",
-        "the Java runtime decides: docs/tls.md");
-    BY_PATTERN.put(".*milter.*", "configure hooks.checks: docs/content-checks.md");
+        "the Java runtime decides: docs/operate/tls-to-receivers.md");
+    BY_PATTERN.put(".*milter.*", "configure hooks.checks: docs/operate/content-checks.md");
     BY_PATTERN.put(
         "content_filter|smtpd_proxy_.*|receive_override_options",
-        "use a milter or a hook: docs/content-checks.md, docs/plugins.md");
+        "use a milter or a hook: docs/operate/content-checks.md, docs/operate/plugins.md");
     BY_PATTERN.put(
-        "virtual_alias_.*", "an address can become one other, but not several: docs/rewriting.md");
+        "virtual_alias_.*",
+        "an address can become one other, but not several: docs/operate/rewriting.md");
     BY_PATTERN.put(
         "recipient_delimiter|propagate_.*",
-        "addresses with an extension need rules of their own: docs/rewriting.md");
+        "addresses with an extension need rules of their own: docs/operate/rewriting.md");
     BY_PATTERN.put(
         "relay_domains|relay_recipient_maps|permit_mx_.*", "Mailraft relays to all domains");
     BY_PATTERN.put(
-        "smtpd_client_.*rate.*|anvil_.*|smtpd_client_event_.*", "use quotas: docs/quotas.md");
+        "smtpd_client_.*rate.*|anvil_.*|smtpd_client_event_.*",
+        "use quotas: docs/operate/quotas.md");
     BY_PATTERN.put(
-        "body_checks|mime_header_checks|nested_header_checks", "use a hook: docs/plugins.md");
+        "body_checks|mime_header_checks|nested_header_checks",
+        "use a hook: docs/operate/plugins.md");
   }
 
   private PostfixReasons() {}

@@ -70,7 +70,7 @@ final class PostfixRewriting {
       result.task(
           parameter
               + " asks a service. If it is postsrsd, use rewriting.srs with the same domain and key,"
-              + " and acceptShortHashes: docs/rewriting.md");
+              + " and acceptShortHashes: docs/operate/rewriting.md");
       return;
     }
     for (Entry entry :

@@ -57,8 +57,9 @@ final class ZoneMtaPlugins {
                                 "spam",
                                 "rspamd"));
         case "core/clamav" ->
-            result.missing(path, "use clamav-milter in hooks.checks: docs/content-checks.md");
-        default -> result.missing(path, "write a hook: docs/plugins.md");
+            result.missing(
+                path, "use clamav-milter in hooks.checks: docs/operate/content-checks.md");
+        default -> result.missing(path, "write a hook: docs/operate/plugins.md");
       }
     }
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Rules for the imports of each module, as docs/design.md lists them. */
+/** Rules for the imports of each module, as docs/internals/design.md lists them. */
 final class ModuleRules {
   /** Modules that a module may import, and the reason. */
   private record Imports(String module, List<String> allowed, String because) {}

@@ -18,8 +18,9 @@ final class SourceChecks {
       List.of("Purpose", "Invariants", "Threads", "Failure", "Security", "Known limits");
 
   /**
-   * State machines, identified by their package. They must be deterministic (docs/design.md, I8).
-   * Classes with these name suffixes run on the leader only, and can read clocks.
+   * State machines, identified by their package. They must be deterministic
+   * (docs/internals/design.md, I8). Classes with these name suffixes run on the leader only, and
+   * can read clocks.
    */
   private static final Pattern APPLY_PATH =
       Pattern.compile(

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 
 /**
  * Assignment of zones and their connections to nodes. It depends only on the state of the control
- * group, so every node computes the same result. Immutable. {@code docs/throttles.md} describes the
- * rules.
+ * group, so every node computes the same result. Immutable. {@code docs/operate/throttles.md}
+ * describes the rules.
  */
 public final class Assignments {
   private static final String ZONE = " zone=";

@@ -26,8 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Part of the control state machine that stores the entries of the key-value store.
  *
  * <p>The rows are in the table of suspended zones, because older versions cannot open a database
- * with a new table (docs/compatibility.md). Their keys begin with a zero byte, which names of zones
- * do not contain. Values are not kept in memory.
+ * with a new table (docs/internals/format-changes.md). Their keys begin with a zero byte, which
+ * names of zones do not contain. Values are not kept in memory.
  */
 public final class KeyValueTable {
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();

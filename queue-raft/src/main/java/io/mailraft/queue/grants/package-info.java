@@ -8,8 +8,8 @@
  * io.mailraft.queue.grants.SlotGranter} runs on the leader, and {@link
  * io.mailraft.queue.grants.NodeSlots} on each node. Quotas are granted as units of a time window,
  * by {@link io.mailraft.queue.grants.QuotaTable}, {@link io.mailraft.queue.grants.QuotaGranter} and
- * {@link io.mailraft.queue.grants.NodeQuotas}. See {@code docs/throttles.md} and {@code
- * docs/quotas.md}.
+ * {@link io.mailraft.queue.grants.NodeQuotas}. See {@code docs/operate/throttles.md} and {@code
+ * docs/operate/quotas.md}.
  *
  * <h2>Invariants</h2>
  *

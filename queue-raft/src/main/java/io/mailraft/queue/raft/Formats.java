@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * Format levels of the fields, record kinds and enum values in the Raft logs, as the options in the
- * .proto files declare them (docs/compatibility.md).
+ * .proto files declare them (docs/internals/format-changes.md).
  */
 public final class Formats {
   private static final Map<Descriptor, Integer> NEWEST = new ConcurrentHashMap<>();

@@ -99,7 +99,7 @@ class FormatsTest {
     List<String> problems = problems(current, lastRelease());
     if (!problems.isEmpty()) {
       fail(
-          "replicas of different versions would differ; see docs/compatibility.md:\n"
+          "replicas of different versions would differ; see docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
     assertThat(Formats.LEVEL).isEqualTo(Collections.max(current.values()));

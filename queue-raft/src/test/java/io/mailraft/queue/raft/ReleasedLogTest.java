@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReleasedLogTest {
   private static final String ADVICE =
-      "replicas of the previous release and of this one would differ; see docs/compatibility.md";
+      "replicas of the previous release and of this one would differ; see docs/internals/format-changes.md";
 
   @Test
   void i8_the_control_group_has_the_rows_of_the_previous_release() throws Exception {

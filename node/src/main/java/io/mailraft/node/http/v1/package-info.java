@@ -6,8 +6,8 @@
  * {@link io.mailraft.node.http.v1.V1Api} registers the calls. {@code MessagesEndpoint} accepts one
  * message, {@code BatchEndpoint} many. Both submit with {@code MessageSubmitter}. {@code
  * MessageOrderEndpoints} cancels, reschedules and retries accepted messages. {@link
- * io.mailraft.node.http.v1.ProblemDetails} is the format of all errors. {@code docs/send-api.md}
- * has an example of each call, {@code openapi.json} the schemas.
+ * io.mailraft.node.http.v1.ProblemDetails} is the format of all errors. {@code
+ * docs/send/send-api.md} has an example of each call, {@code openapi.json} the schemas.
  *
  * <h2>Invariants</h2>
  *

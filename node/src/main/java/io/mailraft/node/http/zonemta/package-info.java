@@ -1,6 +1,6 @@
 /**
- * HTTP API of ZoneMTA, with the paths and fields of its documentation. {@code docs/http.md} has an
- * example of each call.
+ * HTTP API of ZoneMTA, with the paths and fields of its documentation. {@code
+ * docs/send/zonemta-api.md} has an example of each call.
  *
  * <h2>Purpose</h2>
  *
