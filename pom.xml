@@ -100,7 +100,7 @@
     <resources-plugin.version>3.4.0</resources-plugin.version>
     <site-plugin.version>3.21.0</site-plugin.version>
     <spotless-plugin.version>3.3.0</spotless-plugin.version>
-    <!-- Tests with this tag take minutes each; -Dmailraft.tests.excluded= runs them too. -->
+    <!-- Tests with this tag take up to minutes each. .ci/run sets another value; CONTRIBUTING.md describes the tags. -->
     <mailraft.tests.excluded>long</mailraft.tests.excluded>
     <!-- Test processes of a module. -->
     <mailraft.tests.forks>1</mailraft.tests.forks>
@@ -680,6 +680,28 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <forkCount>${mailraft.tests.quick.forks}</forkCount>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Uses the classes of an earlier build as they are. .ci/run tests in several runs of Maven, but compiles only in the first one. -->
+    <profile>
+      <id>compiled</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.main.skip>true</maven.main.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <protobuf.skip>true</protobuf.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <!-- The classes of tests. The property for them would also skip the tests. -->
+              <skip>true</skip>
             </configuration>
           </plugin>
         </plugins>
