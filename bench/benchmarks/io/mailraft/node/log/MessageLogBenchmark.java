@@ -1,5 +1,6 @@
 package io.mailraft.node.log;
 
+import io.mailraft.config.LogConfig;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -60,7 +61,7 @@ public class MessageLogBenchmark {
     storing.start();
     BoundedAppender bounded = new BoundedAppender(context, storing, 8192);
     bounded.start();
-    Logger logger = context.getLogger(LoggingSetup.MESSAGES);
+    Logger logger = context.getLogger(LogConfig.MESSAGES);
     logger.setAdditive(false);
     logger.setLevel(Level.INFO);
     logger.detachAndStopAllAppenders();

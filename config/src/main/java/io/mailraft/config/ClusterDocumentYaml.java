@@ -12,7 +12,7 @@ import java.util.Set;
  */
 public final class ClusterDocumentYaml {
   /** Maximum size of a document in UTF-8, in bytes. A log record is limited to 8 MiB. */
-  public static final int TEXT_BYTES_MAX = 7 << 20;
+  public static final int TEXT_BYTES_MAX = YamlText.TEXT_CHARS_MAX;
 
   private static final Pattern VERSION = Pattern.compile("[1-9][0-9]{0,17}");
 

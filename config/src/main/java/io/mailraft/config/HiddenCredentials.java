@@ -21,11 +21,9 @@ import org.snakeyaml.engine.v2.events.ScalarEvent;
  * accepts a hidden value, so such a text cannot replace the original by mistake.
  */
 public final class HiddenCredentials {
-  /** Replacement of a hidden text. */
-  static final String MARK = "<hidden>";
 
   private static final String NOTE =
-      "# Only admins see comments, and the values that are marked as " + MARK + ".\n";
+      "# Only admins see comments, and the values that are marked as " + HttpUrls.HIDDEN + ".\n";
 
   /** Keys that are hidden with all that they contain; * stands for any name. */
   private static final List<List<String>> HIDDEN_KEYS =
@@ -68,24 +66,6 @@ public final class HiddenCredentials {
 
   private HiddenCredentials() {}
 
-  /** Returns a URL, which can be invalid, with only its scheme, host and port. */
-  public static String url(String url) {
-    int scheme = url.indexOf("://");
-    int start =
-        scheme > 0 && url.chars().limit(scheme).allMatch(Character::isLetter) ? scheme + 3 : 0;
-    int end = start;
-    while (end < url.length() && "/?#".indexOf(url.charAt(end)) < 0) {
-      end++;
-    }
-    int user = url.lastIndexOf('@', end);
-    String origin =
-        user < start
-            ? url.substring(0, end)
-            : url.substring(0, start) + MARK + url.substring(user, Math.max(user, end));
-    String rest = url.substring(end);
-    return origin + (rest.isEmpty() || rest.equals("/") ? rest : "/" + MARK);
-  }
-
   /**
    * Returns a stored document without paths and queries of URLs, settings of plugins, header fields
    * of content checks, and comments, which can contain former values.
@@ -122,9 +102,9 @@ public final class HiddenCredentials {
     }
     if (!isKey && HIDDEN_KEYS.stream().anyMatch(this::isAt)) {
       hiddenDepth = event instanceof CollectionStartEvent ? 1 : 0;
-      replace(MARK);
+      replace(HttpUrls.HIDDEN);
     } else if (event instanceof ScalarEvent scalar && hasCredentials(scalar.getValue())) {
-      replace(url(scalar.getValue()));
+      replace(HttpUrls.withoutCredentials(scalar.getValue()));
     } else {
       if (event instanceof CollectionStartEvent) {
         levels.addLast(new Level(event instanceof MappingStartEvent));
@@ -147,7 +127,7 @@ public final class HiddenCredentials {
   /** Returns whether a value is a URL with more than its origin. This also covers future keys. */
   private static boolean hasCredentials(String value) {
     return (AsciiCase.startsWith(value, "http://") || AsciiCase.startsWith(value, "https://"))
-        && !url(value).equals(value);
+        && !HttpUrls.withoutCredentials(value).equals(value);
   }
 
   private void replace(String value) {

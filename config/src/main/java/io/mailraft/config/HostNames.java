@@ -6,7 +6,7 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /** Syntax checks of host names and address literals. Does no DNS lookups. */
-final class HostNames {
+public final class HostNames {
   private static final int NAME_CHARS_MAX = 253;
   private static final Pattern IPV4 =
       Pattern.compile("(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}");
@@ -54,5 +54,12 @@ final class HostNames {
   static boolean isLoopback(String host) {
     return AsciiCase.equal(host, "localhost")
         || literal(host).map(InetAddress::isLoopbackAddress).orElse(false);
+  }
+
+  /** Returns an address as text, without the scope id of an IPv6 address. */
+  public static String addressText(InetAddress from) {
+    String address = from.getHostAddress();
+    int scope = address.indexOf('%');
+    return scope < 0 ? address : address.substring(0, scope);
   }
 }

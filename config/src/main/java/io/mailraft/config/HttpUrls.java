@@ -5,7 +5,10 @@ import java.net.URISyntaxException;
 import java.util.Locale;
 
 /** Parser of the URLs that a node calls. */
-final class HttpUrls {
+public final class HttpUrls {
+  /** Replacement of a hidden text. */
+  static final String HIDDEN = "<hidden>";
+
   private static final int CHARS_MAX = 2000;
 
   private HttpUrls() {}
@@ -19,9 +22,9 @@ final class HttpUrls {
   static URI parse(String text, String example) {
     IllegalArgumentException invalid =
         new IllegalArgumentException(
-            text.contains(HiddenCredentials.MARK)
+            text.contains(HIDDEN)
                 ? "a part of the URL is hidden; get the document again with the role admin"
-                : ConfigProblems.quoted(HiddenCredentials.url(text))
+                : ConfigProblems.quoted(withoutCredentials(text))
                     + " is not an HTTP URL, like "
                     + example);
     try {
@@ -39,5 +42,23 @@ final class HttpUrls {
     } catch (URISyntaxException _) {
       throw invalid; // Without the cause, whose message has the complete URL.
     }
+  }
+
+  /** Returns a URL, which can be invalid, with only its scheme, host and port. */
+  public static String withoutCredentials(String url) {
+    int scheme = url.indexOf("://");
+    int start =
+        scheme > 0 && url.chars().limit(scheme).allMatch(Character::isLetter) ? scheme + 3 : 0;
+    int end = start;
+    while (end < url.length() && "/?#".indexOf(url.charAt(end)) < 0) {
+      end++;
+    }
+    int user = url.lastIndexOf('@', end);
+    String origin =
+        user < start
+            ? url.substring(0, end)
+            : url.substring(0, start) + HIDDEN + url.substring(user, Math.max(user, end));
+    String rest = url.substring(end);
+    return origin + (rest.isEmpty() || rest.equals("/") ? rest : "/" + HIDDEN);
   }
 }

@@ -13,6 +13,9 @@ public record LogConfig(Format format, Level level, boolean messages, boolean su
   /** Name of the logger of message events. */
   public static final String MESSAGES = "mailraft.messages";
 
+  /** Name of the logger whose level determines whether the message log contains subjects. */
+  public static final String SUBJECTS = MESSAGES + ".subjects";
+
   /** Formats of a log line. */
   public enum Format {
     /** Plain text: time, level, logger, text, key=value. */

@@ -44,7 +44,7 @@ final class YamlText {
    * Maximum length of a text, in characters. {@link ClusterDocumentYaml#format} can produce a
    * longer text than the file it was read from, and a log record is limited to 8 MiB.
    */
-  static final int TEXT_CHARS_MAX = ClusterDocumentYaml.TEXT_BYTES_MAX;
+  static final int TEXT_CHARS_MAX = 7 << 20;
 
   /** Maximum nesting depth. The known keys need seven levels. */
   static final int DEPTH_MAX = 10;

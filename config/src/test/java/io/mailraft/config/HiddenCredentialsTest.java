@@ -21,7 +21,7 @@ final class HiddenCredentialsTest {
     "example.com/a?next=https://b, example.com/<hidden>"
   })
   void a_url_keeps_only_its_origin(String url, String shown) {
-    assertThat(HiddenCredentials.url(url)).isEqualTo(shown);
+    assertThat(HttpUrls.withoutCredentials(url)).isEqualTo(shown);
   }
 
   @ParameterizedTest

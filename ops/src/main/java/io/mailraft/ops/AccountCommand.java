@@ -58,7 +58,7 @@ import picocli.CommandLine.Spec;
           + " invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AccountCommand.KeyCommand.class)
 final class AccountCommand {
@@ -89,7 +89,7 @@ final class AccountCommand {
         "          mailraft account add --role operate ann"
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int add(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -192,7 +192,7 @@ final class AccountCommand {
           "Changes an account. Options that are not given stay as they are. Its open SMTP sessions"
               + " end at their next message.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int set(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -225,7 +225,7 @@ final class AccountCommand {
       name = "show",
       description = "Shows an account with its API keys.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int show(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -295,7 +295,7 @@ final class AccountCommand {
       name = "list",
       description = "Lists the accounts of the cluster.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int list(@Mixin ServerOptions options) throws AdminException {
     ListAccountsResponse.Builder all = ListAccountsResponse.newBuilder();
     boolean more = true;
@@ -349,7 +349,7 @@ final class AccountCommand {
       name = "remove",
       description = "Removes an account with its API keys, and ends its sessions. Its mail stays.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int remove(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -369,7 +369,7 @@ final class AccountCommand {
           "Adds the accounts of a users file to the cluster. Accounts that exist there are not"
               + " changed.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int importFile(
       @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file,
       @Mixin ServerOptions options)
@@ -406,7 +406,7 @@ final class AccountCommand {
         "Without NAME, the session is yours, with the role admin."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int login(
       @Parameters(
               index = "0",
@@ -432,7 +432,7 @@ final class AccountCommand {
         "Without NAME, it ends all sessions from \"mailraft account login\" without a name."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int logout(
       @Parameters(
               index = "0",
@@ -465,7 +465,7 @@ final class AccountCommand {
       name = "key",
       description = "Adds and removes API keys. \"mailraft account show NAME\" lists them.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class,
+      versionProvider = VersionProvider.class,
       synopsisSubcommandLabel = "COMMAND")
   static final class KeyCommand {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -476,7 +476,7 @@ final class AccountCommand {
         name = "add",
         description = "Creates an API key and prints it once. It cannot be shown again.",
         mixinStandardHelpOptions = true,
-        versionProvider = Main.Version.class)
+        versionProvider = VersionProvider.class)
     int add(
         @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
             String account,
@@ -518,7 +518,7 @@ final class AccountCommand {
         name = "remove",
         description = "Removes an API key, and ends its sessions.",
         mixinStandardHelpOptions = true,
-        versionProvider = Main.Version.class)
+        versionProvider = VersionProvider.class)
     int remove(
         @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
             String account,

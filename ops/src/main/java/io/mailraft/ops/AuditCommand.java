@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
           + " cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class AuditCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -73,7 +73,7 @@ final class AuditCommand implements Callable<Integer> {
     } else {
       print(response, out);
     }
-    return response.getEntriesCount() == 0 ? Main.EXIT_FAILED : 0;
+    return response.getEntriesCount() == 0 ? ExitStatus.FAILED : 0;
   }
 
   private static void print(ListAuditEntriesResponse response, PrintWriter out) {

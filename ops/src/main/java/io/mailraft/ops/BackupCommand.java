@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
           + " node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class BackupCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
@@ -74,12 +74,12 @@ final class BackupCommand implements Callable<Integer> {
       return 0;
     } catch (FileAlreadyExistsException e) {
       spec.commandLine().getErr().println("mailraft: " + file + " exists; choose another name");
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     } catch (IOException e) {
       spec.commandLine()
           .getErr()
           .println("mailraft: no backup written to " + file + ": " + e.getMessage());
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     }
   }
 

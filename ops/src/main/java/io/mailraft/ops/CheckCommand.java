@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
           + " reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class CheckCommand implements Callable<Integer> {
   /** Limit of the header section, in bytes. */
   private static final int HEADER_BYTES_MAX = 256 << 10;
@@ -68,7 +68,7 @@ final class CheckCommand implements Callable<Integer> {
     } else {
       print(response, out);
     }
-    return response.getFailed() ? Main.EXIT_FAILED : 0;
+    return response.getFailed() ? ExitStatus.FAILED : 0;
   }
 
   /** Reads the header section of a message, up to the first empty line. */

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
       "fish: mailraft completion fish > ~/.config/fish/completions/mailraft.fish"
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class CompletionCommand implements Callable<Integer> {
   private static final String NAME = "mailraft";
 

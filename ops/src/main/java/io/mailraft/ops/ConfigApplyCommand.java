@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
           + " the change needs --force; 2 if the document is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigApplyCommand implements Callable<Integer> {
   /** More than a node accepts, so that the node can report its limit. */
   private static final int TEXT_BYTES_MAX = 8 << 20;

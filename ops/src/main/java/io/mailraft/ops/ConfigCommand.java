@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
     name = "config",
     description = "Shows and replaces the cluster document: zones, pools, throttles.",
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ConfigApplyCommand.class,

@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 1 if no version waits for its confirmation; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigConfirmCommand implements Callable<Integer> {
   @Mixin private ServerOptions options = new ServerOptions();
   @Spec private CommandSpec spec = CommandSpec.create();

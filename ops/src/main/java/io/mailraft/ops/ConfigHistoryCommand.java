@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0, 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigHistoryCommand implements Callable<Integer> {
   @Mixin private ServerOptions options = new ServerOptions();
   @Spec private CommandSpec spec = CommandSpec.create();

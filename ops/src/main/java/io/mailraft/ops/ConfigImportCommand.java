@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 1 if a file cannot be read or written."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
 final class ConfigImportCommand {
   private static final String NODE_FILE = "mailraft.yaml";
@@ -38,7 +38,7 @@ final class ConfigImportCommand {
       name = "postfix",
       description = "Converts main.cf, master.cf and their tables.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int postfix(
       @Parameters(paramLabel = "DIR", description = "Directory with main.cf, or a copy of it.")
           Path directory,
@@ -54,7 +54,7 @@ final class ConfigImportCommand {
       name = "zonemta",
       description = "Converts a configuration in TOML or JSON, with all files that it includes.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int zonemta(
       @Parameters(paramLabel = "DIR", description = "Directory with zonemta.toml or default.json.")
           Path directory,
@@ -95,7 +95,7 @@ final class ConfigImportCommand {
       return 0;
     } catch (IOException e) {
       spec.commandLine().getErr().println("mailraft: " + ConsoleText.printable(text(e)));
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     }
   }
 

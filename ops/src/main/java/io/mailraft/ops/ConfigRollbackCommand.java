@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
           + " cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigRollbackCommand implements Callable<Integer> {
   @Parameters(paramLabel = "N", description = "Version, as listed by \"config history\".")
   private long version;

@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 2 if the reply or the file is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigTestReplyCommand implements Callable<Integer> {
   @Parameters(
       index = "0",

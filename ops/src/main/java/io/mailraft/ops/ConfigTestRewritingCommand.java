@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
           + " be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigTestRewritingCommand implements Callable<Integer> {
   @Parameters(
       index = "0",

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 2 if the script or the message is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ConfigTestScriptCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "SCRIPT", description = "File with the JavaScript code.")
   private Path script = Path.of("");

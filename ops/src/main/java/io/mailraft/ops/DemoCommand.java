@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0 if no message was lost or changed and all replicas are equal, else 1."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class DemoCommand implements Callable<Integer> {
   private static final int NODES = 3;
   private static final int SESSIONS = 12;
@@ -82,7 +82,7 @@ final class DemoCommand implements Callable<Integer> {
       print("An SMTP sink receives all mail on 127.0.0.1:%d".formatted(sink.port()));
       boolean passed = run(cluster, deliveryLedger, messageSeed);
       print(passed ? "Passed: no message was lost or changed." : "FAILED: see the errors above.");
-      return passed ? 0 : Main.EXIT_FAILED;
+      return passed ? 0 : ExitStatus.FAILED;
     }
   }
 

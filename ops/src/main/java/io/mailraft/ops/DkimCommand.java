@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
           + " different secrets keys; 2 if the input is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
 final class DkimCommand {
   private static final int FILE_BYTES_MAX = 64 << 10;
@@ -58,7 +58,7 @@ final class DkimCommand {
       description =
           "Generates a key and prints its DNS record. The key signs as soon as the record is visible.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int generate(
       @Mixin Domain domain,
       @Option(
@@ -94,7 +94,7 @@ final class DkimCommand {
       description =
           "Imports a private key whose record is published already. The key signs at once.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int importKey(
       @Mixin Domain domain,
       @Parameters(index = "1", paramLabel = "SELECTOR", description = "Selector of the record.")
@@ -144,7 +144,7 @@ final class DkimCommand {
             + " after that, because receivers check delayed mail later."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int rotate(@Mixin Domain domain, @Mixin ServerOptions options) throws AdminException {
     RotateDkimKeysRequest request =
         RotateDkimKeysRequest.newBuilder().setDomain(domain.name).build();
@@ -155,7 +155,7 @@ final class DkimCommand {
       name = "list",
       description = "Lists keys with their state and the result of the last check of their record.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int list(
       @Parameters(
               index = "0",
@@ -206,7 +206,7 @@ final class DkimCommand {
       name = "dns",
       description = "Prints the DNS records of a domain's keys in the format of zone files.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int dns(@Mixin Domain domain, @Mixin ServerOptions options) throws AdminException {
     return call(
         options,
@@ -226,7 +226,7 @@ final class DkimCommand {
       description =
           "Deletes a key. Keep its DNS record for a week, because receivers check delayed mail later.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int remove(
       @Mixin Domain domain,
       @Parameters(index = "1", paramLabel = "SELECTOR", description = "Selector of the key.")

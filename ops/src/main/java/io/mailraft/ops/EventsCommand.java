@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 2 if a filter is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class EventsCommand implements Callable<Integer> {
   private static final Duration DEFAULT_AGE = Duration.ofHours(1);
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(20);

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0, 1 if the file exists or cannot be written."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class InitCommand implements Callable<Integer> {
   private static final String FILE = "mailraft.yaml";
 
@@ -59,6 +59,6 @@ final class InitCommand implements Callable<Integer> {
 
   private int failed(String reason) {
     spec.commandLine().getErr().println("mailraft: " + ConsoleText.printable(reason));
-    return Main.EXIT_FAILED;
+    return ExitStatus.FAILED;
   }
 }

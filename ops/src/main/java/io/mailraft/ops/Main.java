@@ -2,7 +2,6 @@ package io.mailraft.ops;
 
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +21,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     name = "mailraft",
     description = "Operates a Mailraft cluster.",
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       InitCommand.class,
@@ -57,14 +56,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
     },
     footer = {"", "\"mailraft start\" runs a node, see \"mailraft start --help\"."})
 public final class Main {
-  /** Exit status if a check was negative or the request had no effect. */
-  static final int EXIT_FAILED = 1;
-
-  /** Exit status if the node cannot be reached. */
-  static final int EXIT_UNREACHABLE = 3;
-
-  /** Exit status after an internal error (EX_SOFTWARE of sysexits.h). */
-  static final int EXIT_INTERNAL = 70;
 
   private static final Map<String, String> OTHER_COMMANDS =
       Map.of(
@@ -157,10 +148,10 @@ public final class Main {
       line.getErr().println(ConsoleText.printableLines(String.valueOf(refusal.getMessage())));
       return refusal.reason() == AdminRefusedException.Reason.INPUT
           ? line.getCommandSpec().exitCodeOnInvalidInput()
-          : EXIT_FAILED;
+          : ExitStatus.FAILED;
     }
     line.getErr().println("mailraft: " + ConsoleText.printable(String.valueOf(error.getMessage())));
-    return error instanceof UnreachableException ? EXIT_UNREACHABLE : EXIT_INTERNAL;
+    return error instanceof UnreachableException ? ExitStatus.UNREACHABLE : ExitStatus.INTERNAL;
   }
 
   /**
@@ -183,13 +174,5 @@ public final class Main {
               + " --help\" shows the arguments and options");
     }
     return line.getCommandSpec().exitCodeOnInvalidInput();
-  }
-
-  /** Version of the build. */
-  static final class Version implements CommandLine.IVersionProvider {
-    @Override
-    public String[] getVersion() throws IOException {
-      return new String[] {ProgramVersion.text()};
-    }
   }
 }

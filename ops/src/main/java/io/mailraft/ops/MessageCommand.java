@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
           + " show what matches."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {MessageListCommand.class, MessageShowCommand.class})
 final class MessageCommand {
@@ -74,7 +74,7 @@ final class MessageCommand {
         EXIT_STATUS
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int hold(@Mixin Target target) throws AdminException, InterruptedException {
     return order(MessageOrder.MESSAGE_HOLD, order("hold"), target, false);
   }
@@ -87,7 +87,7 @@ final class MessageCommand {
         EXIT_STATUS
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int release(@Mixin Target target) throws AdminException, InterruptedException {
     return order(MessageOrder.MESSAGE_RESUME, order("release"), target, false);
   }
@@ -101,7 +101,7 @@ final class MessageCommand {
         EXIT_STATUS
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int cancel(
       @Mixin Target target,
       @Option(
@@ -128,7 +128,7 @@ final class MessageCommand {
         EXIT_STATUS
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int retry(@Mixin Target target) throws AdminException, InterruptedException {
     return order(MessageOrder.MESSAGE_SEND_NOW, order("retry"), target, false);
   }
@@ -141,7 +141,7 @@ final class MessageCommand {
         EXIT_STATUS
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int move(
       @Mixin Target target,
       @Option(names = "--to", paramLabel = "ZONE", required = true, description = "New zone.")
@@ -157,7 +157,7 @@ final class MessageCommand {
         EXIT_STATUS
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int bounce(
       @Mixin Target target,
       @Option(
@@ -231,7 +231,7 @@ final class MessageCommand {
       print(response, out);
     }
     boolean all = response.getClaimed() + response.getEnded() + response.getOther() == 0;
-    return all ? 0 : Main.EXIT_FAILED;
+    return all ? 0 : ExitStatus.FAILED;
   }
 
   private static void print(OrderMessageResponse response, PrintWriter out) {
@@ -263,7 +263,7 @@ final class MessageCommand {
         "Exit status: 0; 1 if there are none, 3 if the node cannot be reached."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int orders(@Mixin ServerOptions options) throws AdminException {
     ListOrdersResponse response;
     try (AdminClient client = options.client()) {
@@ -293,7 +293,7 @@ final class MessageCommand {
       }
       table.print(out);
     }
-    return response.getOrdersCount() > 0 ? 0 : Main.EXIT_FAILED;
+    return response.getOrdersCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 
   @Command(
@@ -303,7 +303,7 @@ final class MessageCommand {
         "Exit status: 0; 1 if the order is unknown or has ended, 3 if the node cannot be reached."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int stop(
       @Parameters(paramLabel = "ORDER", description = "Id of the order.") String id,
       @Mixin ServerOptions options)

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
           + " reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class MessageListCommand implements Callable<Integer> {
   private static final int PAGE_MAX = 1_000;
 
@@ -72,7 +72,7 @@ final class MessageListCommand implements Callable<Integer> {
     } else {
       print(all.build(), out);
     }
-    return all.getDeliveriesCount() > 0 ? 0 : Main.EXIT_FAILED;
+    return all.getDeliveriesCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 
   private static void print(ListDeliveriesResponse list, PrintWriter out) {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
           + " be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class MessageShowCommand implements Callable<Integer> {
   private static final List<String> ALL_STATES =
       List.of(

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     description =
         "Adds, drains and removes nodes, replaces their keys, and repairs the data of a stopped node.",
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       NodeTokenCommand.class,

@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
           + " by --server cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class NodeDrainCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 500;
 
@@ -121,7 +121,7 @@ final class NodeDrainCommand implements Callable<Integer> {
         }
       }
       if (isLast) {
-        return isDone || (waitMax.isZero() && drain.isPresent()) ? 0 : Main.EXIT_FAILED;
+        return isDone || (waitMax.isZero() && drain.isPresent()) ? 0 : ExitStatus.FAILED;
       }
       TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
     }

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
           + " command line is wrong; 3 if the node selected by --server cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class NodeRemoveCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 500;
 
@@ -105,7 +105,7 @@ final class NodeRemoveCommand implements Callable<Integer> {
         return 0;
       }
       if (System.nanoTime() - end >= 0) {
-        return waitMax.isZero() ? 0 : Main.EXIT_FAILED;
+        return waitMax.isZero() ? 0 : ExitStatus.FAILED;
       }
       TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
     }

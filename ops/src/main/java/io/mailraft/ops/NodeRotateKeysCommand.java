@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
           + " --wait; 2 if the command line is wrong; 3 if the node selected by --server cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class NodeRotateKeysCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 500;
 
@@ -101,7 +101,7 @@ final class NodeRotateKeysCommand implements Callable<Integer> {
         spec.commandLine()
             .getErr()
             .println("The rotation continues. To follow it: mailraft node rotate-keys --status");
-        return waitMax.isZero() ? 0 : Main.EXIT_FAILED;
+        return waitMax.isZero() ? 0 : ExitStatus.FAILED;
       }
       TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
       try {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
           + " node selected by --server cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class NodeTokenCommand implements Callable<Integer> {
   @Option(
       names = "--address",

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
           + " selected by --server cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class NodeUndrainCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the node.")
   private String node = "";

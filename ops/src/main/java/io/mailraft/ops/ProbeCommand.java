@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
           + " if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ProbeCommand implements Callable<Integer> {
   /** Time for the node to answer after the probe has ended. */
   private static final Duration ANSWER_TIME = Duration.ofSeconds(2);
@@ -68,7 +68,7 @@ final class ProbeCommand implements Callable<Integer> {
     } else {
       print(response, out);
     }
-    return response.getResult().equals("accepted") ? 0 : Main.EXIT_FAILED;
+    return response.getResult().equals("accepted") ? 0 : ExitStatus.FAILED;
   }
 
   private static void print(ProbeResponse response, PrintWriter out) {

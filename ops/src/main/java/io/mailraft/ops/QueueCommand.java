@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
           + " reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class QueueCommand implements Callable<Integer> {
   private static final List<String> AGES =
       List.of("5", "10", "20", "40", "80", "160", "320", "640", "1280", "1280+");
@@ -96,7 +96,7 @@ final class QueueCommand implements Callable<Integer> {
     } else {
       out.println(emptyText(view));
     }
-    return view.getRowsCount() > 0 ? 0 : Main.EXIT_FAILED;
+    return view.getRowsCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 
   private String emptyText(SummarizeQueueResponse view) {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
           + " reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class QuotaCommand implements Callable<Integer> {
   @Parameters(
       index = "0",

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
           + " wrong; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class RestoreCommand implements Callable<Integer> {
 
   /** Long enough for an election. */
@@ -75,7 +75,7 @@ final class RestoreCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "there is no file " + file, e);
     } catch (IOException e) {
       spec.commandLine().getErr().println("mailraft: cannot restore: " + e.getMessage());
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     }
     PrintWriter out = spec.commandLine().getOut();
     out.println(

@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
           + " source; 2 if the command line is wrong; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ResumeCommand implements Callable<Integer> {
   @Mixin private SuspensionOptions options = new SuspensionOptions();
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0, 2 if the message is invalid, 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class RouteCommand implements Callable<Integer> {
   @Option(
       names = "--from",

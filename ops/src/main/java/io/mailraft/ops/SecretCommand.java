@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
           + " the input is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
 final class SecretCommand {
   /** More than a node accepts, so that the node can report its limit. */
@@ -52,7 +52,7 @@ final class SecretCommand {
           "Creates or replaces a secret. Reads it from standard input, without the last line end; a"
               + " terminal does not show it.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int set(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the secret.")
           String name,
@@ -111,7 +111,7 @@ final class SecretCommand {
       name = "list",
       description = "Lists the names of all secrets, with the time of their last change.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int list(@Mixin ServerOptions options) throws AdminException {
     ListSecretsResponse.Builder all = ListSecretsResponse.newBuilder();
     try (AdminClient client = options.client()) {
@@ -147,7 +147,7 @@ final class SecretCommand {
       name = "remove",
       description = "Deletes a secret.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int remove(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the secret.")
           String name,

@@ -79,7 +79,7 @@ final class SelectionOrder {
           print(stopped);
         }
         if (counted.getMatching() == 0) {
-          return Main.EXIT_FAILED;
+          return ExitStatus.FAILED;
         }
         return confirmation.dryRun() ? 0 : refuse();
       }
@@ -103,7 +103,7 @@ final class SelectionOrder {
   private int refuse() {
     if (terminal.exists()) {
       spec.commandLine().getErr().println("Nothing was changed.");
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     }
     spec.commandLine()
         .getErr()
@@ -201,7 +201,7 @@ final class SelectionOrder {
       out.println(ConsoleText.printable(result(order)));
     }
     boolean complete = order.getState().equals("done") && order.getUnchanged() == 0;
-    return complete && order.getChanged() > 0 ? 0 : Main.EXIT_FAILED;
+    return complete && order.getChanged() > 0 ? 0 : ExitStatus.FAILED;
   }
 
   private static String result(QueueOrder order) {

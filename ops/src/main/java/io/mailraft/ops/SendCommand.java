@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
           + " line is wrong, 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class SendCommand implements Callable<Integer> {
   private static final String DELIVERED = "delivered";
 
@@ -115,7 +115,7 @@ final class SendCommand implements Callable<Integer> {
         explain(client, id);
       }
     }
-    return result.equals(DELIVERED) ? 0 : Main.EXIT_FAILED;
+    return result.equals(DELIVERED) ? 0 : ExitStatus.FAILED;
   }
 
   private void print(Event event, PrintWriter out) {

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
           + " cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class ShardsCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 200;
 
@@ -112,7 +112,7 @@ final class ShardsCommand implements Callable<Integer> {
                         group -> group.getReplicasCount() >= nodes && group.getCopyingCount() == 0);
         if (isDone || isLast) {
           print(status);
-          return isDone || waitMax.isZero() ? 0 : Main.EXIT_FAILED;
+          return isDone || waitMax.isZero() ? 0 : ExitStatus.FAILED;
         }
       } catch (UnreachableException e) {
         if (isLast) {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
           + " be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class StatusCommand implements Callable<Integer> {
   /** Time for the problems, because the node asks others for them, and some may be down. */
   private static final Duration PROBLEMS_TIMEOUT = Duration.ofMillis(500);
@@ -66,7 +66,7 @@ final class StatusCommand implements Callable<Integer> {
       }
     }
     boolean isComplete = status.getNodesList().stream().allMatch(NodeStatus::getLive);
-    return status.getReady() && isComplete ? 0 : Main.EXIT_FAILED;
+    return status.getReady() && isComplete ? 0 : ExitStatus.FAILED;
   }
 
   private static void print(StatusResponse status, PrintWriter out) {

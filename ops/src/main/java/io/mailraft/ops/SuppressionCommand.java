@@ -44,7 +44,7 @@ import picocli.CommandLine.Spec;
           + " invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
 final class SuppressionCommand {
   /** Number of entries in one request. */
@@ -105,7 +105,7 @@ final class SuppressionCommand {
       name = "add",
       description = "Adds entries, or replaces those with the same address and account.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int add(
       @Parameters(paramLabel = "ADDRESS", arity = "1..*", description = "Addresses or domains.")
           List<String> addresses,
@@ -132,7 +132,7 @@ final class SuppressionCommand {
       name = "remove",
       description = "Removes entries.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int remove(
       @Parameters(paramLabel = "ADDRESS", arity = "0..*", description = "Addresses or domains.")
           List<String> addresses,
@@ -240,7 +240,7 @@ final class SuppressionCommand {
         "Invalid lines are skipped and printed. After a failure, the import can be repeated."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int importFile(
       @Parameters(
               index = "0",
@@ -340,7 +340,7 @@ final class SuppressionCommand {
       if (invalid > 0) {
         out.println(invalid + (invalid == 1 ? " entry" : " entries") + " skipped as invalid");
       }
-      return invalid > 0 || changed == 0 ? Main.EXIT_FAILED : 0;
+      return invalid > 0 || changed == 0 ? ExitStatus.FAILED : 0;
     }
   }
 
@@ -348,7 +348,7 @@ final class SuppressionCommand {
       name = "show",
       description = "Shows the entries that apply to an address. Exit status 1: there is none.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int show(
       @Parameters(index = "0", paramLabel = "ADDRESS", description = "Address or domain.")
           String address,
@@ -361,14 +361,14 @@ final class SuppressionCommand {
       found = client.suppressions(options.timeout(), list -> list.list(request));
     }
     print(found, options, ConsoleText.printable(address) + " is not suppressed.");
-    return found.getEntriesCount() == 0 ? Main.EXIT_FAILED : 0;
+    return found.getEntriesCount() == 0 ? ExitStatus.FAILED : 0;
   }
 
   @Command(
       name = "list",
       description = "Lists the first entries by account and address; \"export\" prints all.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int list(
       @Option(
               names = "--account",
@@ -433,7 +433,7 @@ final class SuppressionCommand {
       name = "export",
       description = "Prints all entries as CSV, in the format of \"import\".",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int export(
       @Option(
               names = "--account",

@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
           + " command line is wrong; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class SuspendCommand implements Callable<Integer> {
   @Option(
       names = "--for",

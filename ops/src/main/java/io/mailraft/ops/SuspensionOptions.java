@@ -114,7 +114,7 @@ final class SuspensionOptions {
                 spec.commandLine().getErr().println(ConsoleText.printable("warning: " + warning)));
     if (!duration.isEmpty() && !response.getChanged()) {
       spec.commandLine().getErr().println("--for has no effect: resume it first, then suspend it");
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     }
     return 0;
   }

@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class TopCommand implements Callable<Integer> {
   private static final int SITES = 4;
   private static final int ZONES = 3;

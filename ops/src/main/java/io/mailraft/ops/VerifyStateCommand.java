@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
           + " reached; 4 if the replicas that answered are equal, but some did not answer."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class VerifyStateCommand implements Callable<Integer> {
   /** Exit status if the replicas that answered are equal, but some did not answer. */
   static final int EXIT_INCOMPLETE = 4;
@@ -48,7 +48,7 @@ final class VerifyStateCommand implements Callable<Integer> {
     if (allEqual(response)) {
       return 0;
     }
-    return differ(response) ? Main.EXIT_FAILED : EXIT_INCOMPLETE;
+    return differ(response) ? ExitStatus.FAILED : EXIT_INCOMPLETE;
   }
 
   /** Returns whether there are replicas, and all of them have answered and are equal. */

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
           + " the input is invalid; 3 if the node cannot be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class,
+    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
 final class WebhookCommand {
   /** Longer than the timeout of any endpoint. */
@@ -80,7 +80,7 @@ final class WebhookCommand {
       name = "list",
       description = "Shows the state of all webhooks.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int list(@Mixin ServerOptions options) throws AdminException {
     return call(
         options,
@@ -114,7 +114,7 @@ final class WebhookCommand {
       name = "test",
       description = "Sends an event of the type test to an endpoint, and shows the response.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int test(@Mixin Name name, @Mixin ServerOptions options) throws AdminException {
     Duration timeout =
         options.timeout().compareTo(TEST_TIMEOUT_MIN) > 0 ? options.timeout() : TEST_TIMEOUT_MIN;
@@ -135,7 +135,7 @@ final class WebhookCommand {
     if (response.getAccepted() && !response.getText().isBlank()) {
       out.println(ConsoleText.printableLines(response.getText()));
     }
-    return response.getAccepted() ? 0 : Main.EXIT_FAILED;
+    return response.getAccepted() ? 0 : ExitStatus.FAILED;
   }
 
   @Command(
@@ -144,7 +144,7 @@ final class WebhookCommand {
           "Repeats a failed request at once instead of at the next attempt, and enables a disabled"
               + " endpoint.",
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int retry(@Mixin Name name, @Mixin ServerOptions options) throws AdminException {
     RetryWebhookRequest request = RetryWebhookRequest.newBuilder().setName(name.text).build();
     return call(
@@ -168,7 +168,7 @@ final class WebhookCommand {
             + " the time."
       },
       mixinStandardHelpOptions = true,
-      versionProvider = Main.Version.class)
+      versionProvider = VersionProvider.class)
   int replay(
       @Mixin Name name,
       @Option(

@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
           + " be reached."
     },
     mixinStandardHelpOptions = true,
-    versionProvider = Main.Version.class)
+    versionProvider = VersionProvider.class)
 final class WhyCommand implements Callable<Integer> {
   private static final int FOUND_MAX = 20;
 
@@ -112,7 +112,7 @@ final class WhyCommand implements Callable<Integer> {
           .getErr()
           .println(
               ConsoleText.printable("no message to " + id + " found, or its record has expired"));
-      return Main.EXIT_FAILED;
+      return ExitStatus.FAILED;
     }
     return 0;
   }

@@ -17,7 +17,7 @@ import io.mailraft.api.admin.TestWebhookRequest;
 import io.mailraft.api.admin.TestWebhookResponse;
 import io.mailraft.api.admin.WebhookInfo;
 import io.mailraft.api.admin.WebhooksGrpc;
-import io.mailraft.config.HiddenCredentials;
+import io.mailraft.config.HttpUrls;
 import io.mailraft.config.WebhookConfig;
 import io.mailraft.node.webhook.WebhookControl;
 import io.mailraft.node.webhook.WebhookResponse;
@@ -73,7 +73,7 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
 
   private static String url(WebhookConfig endpoint) {
     String url = endpoint.url().toString();
-    return Caller.current().seesCredentials() ? url : HiddenCredentials.url(url);
+    return Caller.current().seesCredentials() ? url : HttpUrls.withoutCredentials(url);
   }
 
   private static String failure(String line) {

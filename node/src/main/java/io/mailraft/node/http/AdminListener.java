@@ -77,7 +77,7 @@ final class AdminListener {
     return Server.builder()
         .meterRegistry(new CompositeMeterRegistry())
         .http(config.listen().toSocketAddress())
-        .http2MaxStreamsPerConnection(HttpServers.STREAMS_PER_CONNECTION)
+        .http2MaxStreamsPerConnection(OpenResponseLimit.STREAMS_PER_CONNECTION)
         .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
         .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
         .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)

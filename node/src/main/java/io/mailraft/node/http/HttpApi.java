@@ -14,6 +14,8 @@ import io.mailraft.node.http.submission.HttpSubmissionContext;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.submission.SubmissionEndpoints;
 import io.mailraft.node.http.submission.SuppressionAccess;
+import io.mailraft.node.http.v1.ComplaintEndpoint;
+import io.mailraft.node.http.v1.DomainCheckEndpoint;
 import io.mailraft.node.http.v1.V1Api;
 import io.mailraft.node.http.v1.events.EventsApi;
 import io.mailraft.node.http.zonemta.ZoneMtaApi;
@@ -43,6 +45,9 @@ public final class HttpApi implements AutoCloseable {
   private final HeapBudget budget;
   private final BlockingCalls calls;
   private final BlockingCalls liveStreams;
+  private final SubmissionEndpoints shared;
+  private final DomainCheck check;
+  private final ReportRecorder reports;
   private final ZoneMtaApi zoneMta;
   private final V1Api v1;
   private final EventsApi events;
@@ -76,6 +81,8 @@ public final class HttpApi implements AutoCloseable {
       ReportRecorder reports,
       SuppressionAccess.Audit audit) {
     this.budget = budget;
+    this.check = check;
+    this.reports = reports;
     long heap = Runtime.getRuntime().maxMemory();
     HttpSubmissionContext context =
         HttpSubmissionContext.of(
@@ -96,7 +103,7 @@ public final class HttpApi implements AutoCloseable {
     liveStreams =
         new BlockingCalls(
             LIVE_STREAMS_MAX, context.stallTimeout(), context.requestTimeout(), budget);
-    SubmissionEndpoints shared =
+    shared =
         new SubmissionEndpoints(
             calls,
             context,
@@ -111,7 +118,7 @@ public final class HttpApi implements AutoCloseable {
             access::hasAccounts,
             audit);
     zoneMta = new ZoneMtaApi(shared, router, suppressionAccess);
-    v1 = new V1Api(shared, router, check, suppressionAccess, reports);
+    v1 = new V1Api(shared, router, suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
   }
@@ -126,6 +133,8 @@ public final class HttpApi implements AutoCloseable {
     admin.register(server);
     zoneMta.register(server);
     v1.register(server, admin.openApi()::addTo);
+    ComplaintEndpoint.register(server, shared, reports);
+    DomainCheckEndpoint.register(server, shared, check);
     events.register(server);
     resend.register(server);
   }

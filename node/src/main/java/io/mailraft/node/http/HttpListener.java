@@ -102,7 +102,7 @@ final class HttpListener {
             .requestTimeoutMillis(0)
             // Host for HTTP/1.0 requests without a Host field, which some health checks send.
             .defaultHostname("localhost")
-            .http2MaxStreamsPerConnection(HttpServers.STREAMS_PER_CONNECTION)
+            .http2MaxStreamsPerConnection(OpenResponseLimit.STREAMS_PER_CONNECTION)
             .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
             .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
             .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)

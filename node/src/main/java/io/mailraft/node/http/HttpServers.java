@@ -37,9 +37,8 @@ import java.util.stream.Stream;
 /** The HTTP listener, the admin listener and the listener for metrics of a node. */
 public final class HttpServers implements AutoCloseable {
   /** HTTP/2 limits. They bound what a client can make the server store for one connection. */
-  static final int STREAMS_PER_CONNECTION = 100;
-
   static final int STREAM_WINDOW_BYTES = 64 << 10;
+
   static final int CONNECTION_WINDOW_BYTES = 128 << 10;
 
   /** Threads for blocking responses of one listener. */

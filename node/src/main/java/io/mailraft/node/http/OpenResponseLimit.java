@@ -21,7 +21,11 @@ import java.util.Optional;
  */
 final class OpenResponseLimit implements DecoratingHttpServiceFunction {
   private static final long BYTES_PER_RESPONSE = 128 << 10;
-  private static final int REFUSALS_MIN = 2 * HttpServers.STREAMS_PER_CONNECTION;
+
+  /** Limit of concurrent requests of one HTTP/2 connection. */
+  static final int STREAMS_PER_CONNECTION = 100;
+
+  private static final int REFUSALS_MIN = 2 * STREAMS_PER_CONNECTION;
 
   private final Places responses;
 

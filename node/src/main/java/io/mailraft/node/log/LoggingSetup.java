@@ -14,11 +14,6 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /** Logging setup of the process. */
 public final class LoggingSetup implements AutoCloseable {
-  /** Logger name of the message log. */
-  static final String MESSAGES = LogConfig.MESSAGES;
-
-  /** Logger whose level determines whether the message log contains subjects. */
-  static final String SUBJECTS = MESSAGES + ".subjects";
 
   /** Queue length of the message log: about 4 MiB, or one second on a busy node. */
   private static final int QUEUE_LENGTH = 8192;
@@ -66,7 +61,7 @@ public final class LoggingSetup implements AutoCloseable {
           .getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
           .setLevel(Level.toLevel(config.level().name()));
     }
-    context.getLogger(MESSAGES).setLevel(config.messages() ? Level.INFO : Level.OFF);
+    context.getLogger(LogConfig.MESSAGES).setLevel(config.messages() ? Level.INFO : Level.OFF);
   }
 
   /** Returns an appender that forwards events to the appenders of the root logger. */
@@ -90,12 +85,12 @@ public final class LoggingSetup implements AutoCloseable {
     bounded.setName("messages");
     bounded.setMaxFlushTime(FLUSH_MILLIS_MAX);
     bounded.start();
-    Logger logger = context.getLogger(MESSAGES);
+    Logger logger = context.getLogger(LogConfig.MESSAGES);
     logger.detachAndStopAllAppenders();
     logger.setAdditive(false);
     logger.setLevel(config.messages() ? Level.INFO : Level.OFF);
     logger.addAppender(bounded);
-    context.getLogger(SUBJECTS).setLevel(config.subjects() ? Level.INFO : Level.OFF);
+    context.getLogger(LogConfig.SUBJECTS).setLevel(config.subjects() ? Level.INFO : Level.OFF);
     return new LoggingSetup(bounded);
   }
 

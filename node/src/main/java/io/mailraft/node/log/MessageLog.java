@@ -2,6 +2,7 @@ package io.mailraft.node.log;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.config.LogConfig;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.queue.MessageId;
@@ -17,8 +18,8 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /** Message log: one line with the message id for each event of a message. Never blocks. */
 public final class MessageLog {
-  private static final Logger LOG = LoggerFactory.getLogger(LoggingSetup.MESSAGES);
-  private static final Logger SUBJECTS = LoggerFactory.getLogger(LoggingSetup.SUBJECTS);
+  private static final Logger LOG = LoggerFactory.getLogger(LogConfig.MESSAGES);
+  private static final Logger SUBJECTS = LoggerFactory.getLogger(LogConfig.SUBJECTS);
 
   /** Limit of zones in the line of an accepted message. */
   private static final int ZONES_MAX = 10;

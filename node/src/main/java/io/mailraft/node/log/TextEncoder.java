@@ -6,6 +6,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import io.mailraft.config.LogConfig;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
@@ -61,7 +62,7 @@ final class TextEncoder extends EncoderBase<ILoggingEvent> {
 
   /** Returns the class name without the package. */
   private static String shortened(String logger) {
-    return logger.equals(LoggingSetup.MESSAGES)
+    return logger.equals(LogConfig.MESSAGES)
         ? logger
         : logger.substring(logger.lastIndexOf('.') + 1);
   }

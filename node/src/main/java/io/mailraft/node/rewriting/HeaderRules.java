@@ -3,8 +3,8 @@ package io.mailraft.node.rewriting;
 import io.mailraft.config.HeaderRule;
 import io.mailraft.config.HeaderTemplate;
 import io.mailraft.config.HeaderTemplate.Placeholder;
+import io.mailraft.config.HostNames;
 import io.mailraft.config.MimeLimits;
-import io.mailraft.node.submission.ClientInfo;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
 import io.mailraft.plugin.HeaderSection;
@@ -98,7 +98,7 @@ public final class HeaderRules implements HeaderHook {
   private static String text(Message message, Placeholder placeholder, String before) {
     return switch (placeholder) {
       case ACCOUNT -> message.client().account();
-      case CLIENT_ADDRESS -> ClientInfo.text(message.client().address());
+      case CLIENT_ADDRESS -> HostNames.addressText(message.client().address());
       case HELO -> message.client().helo();
       case LISTENER -> message.client().listener();
       case SENDER -> message.sender();

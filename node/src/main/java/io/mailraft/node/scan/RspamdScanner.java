@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.config.ContentCheck.Rspamd;
-import io.mailraft.config.HiddenCredentials;
+import io.mailraft.config.HttpUrls;
 import io.mailraft.node.auth.HookClient;
 import io.mailraft.node.secrets.StoredSecrets;
 import io.mailraft.plugin.Client;
@@ -77,7 +77,7 @@ final class RspamdScanner implements Scanner {
     } catch (ConnectException e) {
       // The exception of the client has no text.
       throw new IOException(
-          "cannot connect to " + HiddenCredentials.url(config.url().toString()), e);
+          "cannot connect to " + HttpUrls.withoutCredentials(config.url().toString()), e);
     }
   }
 

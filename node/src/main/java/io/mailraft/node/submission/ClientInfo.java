@@ -1,5 +1,6 @@
 package io.mailraft.node.submission;
 
+import io.mailraft.config.HostNames;
 import io.mailraft.node.hook.HookRequest;
 import io.mailraft.node.log.MessageLog;
 import io.mailraft.plugin.Client;
@@ -31,14 +32,7 @@ public record ClientInfo(
 
   /** Returns the client's address as text. */
   String originText() {
-    return text(origin);
-  }
-
-  /** Returns an address as text, without the scope id of an IPv6 address. */
-  public static String text(InetAddress from) {
-    String address = from.getHostAddress();
-    int scope = address.indexOf('%');
-    return scope < 0 ? address : address.substring(0, scope);
+    return HostNames.addressText(origin);
   }
 
   /** Returns the client's name, or its address in brackets. No name is looked up in DNS. */

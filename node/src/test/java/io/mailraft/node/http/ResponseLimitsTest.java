@@ -188,7 +188,7 @@ class ResponseLimitsTest {
   /** A client opens streams without ending their requests (RFC 9113 5.1.2). */
   @Test
   void a_connection_has_a_limited_number_of_http2_streams() throws Exception {
-    int streams = HttpServers.STREAMS_PER_CONNECTION;
+    int streams = OpenResponseLimit.STREAMS_PER_CONNECTION;
     // :method POST, :scheme http, :path /, :authority localhost
     byte[] headers =
         ByteBuffer.allocate(14)

@@ -1,6 +1,7 @@
 package io.mailraft.node.http.submission;
 
 import io.mailraft.config.Cidr;
+import io.mailraft.config.HostNames;
 import io.mailraft.node.auth.Account;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.json.JsonInputException;
@@ -91,12 +92,13 @@ public record ApiClient(
 
   /** Returns the address literal for the Received field. HTTP has no HELO name. */
   private String addressLiteral() {
-    String address = ClientInfo.text(origin);
+    String address = HostNames.addressText(origin);
     return "[" + (address.indexOf(':') >= 0 ? "IPv6:" : "") + address + "]";
   }
 
   /** Returns the user and the address, for the reason of an operator's action. */
   public String describe() {
-    return (user.isEmpty() ? "" : MessageOwner.userName(user) + " at ") + ClientInfo.text(origin);
+    return (user.isEmpty() ? "" : MessageOwner.userName(user) + " at ")
+        + HostNames.addressText(origin);
   }
 }

@@ -2,6 +2,8 @@ package io.mailraft.node.http.v1;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.AccessRight;
 import io.mailraft.config.AsciiCase;
 import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
@@ -10,6 +12,7 @@ import io.mailraft.node.http.submission.HttpSubmissionContext;
 import io.mailraft.node.http.submission.LongReads;
 import io.mailraft.node.http.submission.QueueAccess;
 import io.mailraft.node.http.submission.RequestPreconditions;
+import io.mailraft.node.http.submission.SubmissionEndpoints;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
 import io.mailraft.node.json.JsonReader;
@@ -31,7 +34,7 @@ import java.util.Optional;
  * POST /v1/messages/{id}/complaint: records a complaint that the operator's application has
  * received, for example by a one-click unsubscription (RFC 8058).
  */
-final class ComplaintEndpoint implements BlockingCalls.Call {
+public final class ComplaintEndpoint implements BlockingCalls.Call {
   private static final int BODY_BYTES_MAX = 4 << 10;
   private static final int RECIPIENT_CHARS_MAX = 320;
   private static final int REASON_CHARS_MAX = 200;
@@ -42,12 +45,24 @@ final class ComplaintEndpoint implements BlockingCalls.Call {
   private final QueueAccess access;
   private final ReportRecorder recorder;
 
-  ComplaintEndpoint(
-      HttpSubmissionContext context, Spool spools, QueueAccess access, ReportRecorder recorder) {
-    this.context = context;
-    this.spools = spools;
-    this.access = access;
+  private ComplaintEndpoint(SubmissionEndpoints shared, ReportRecorder recorder) {
+    this.context = shared.context();
+    this.spools = shared.spools();
+    this.access = shared.access();
     this.recorder = recorder;
+  }
+
+  /** Registers the call with a server. */
+  public static void register(
+      ServerBuilder server, SubmissionEndpoints shared, ReportRecorder recorder) {
+    server
+        .route()
+        .post("/v1/messages/{id}/complaint")
+        .build(
+            shared.service(
+                AccessRight.OPERATE,
+                new ComplaintEndpoint(shared, recorder),
+                ProblemDetails.FORMAT));
   }
 
   private record Complaint(String recipient, String reason) {}

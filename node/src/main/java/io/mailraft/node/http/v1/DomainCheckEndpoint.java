@@ -1,6 +1,8 @@
 package io.mailraft.node.http.v1;
 
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.AccessRight;
 import io.mailraft.config.DomainName;
 import io.mailraft.node.check.DomainCheck;
 import io.mailraft.node.check.Finding;
@@ -8,6 +10,7 @@ import io.mailraft.node.http.server.ApiException;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.server.HttpCall;
 import io.mailraft.node.http.server.RequestLimiter;
+import io.mailraft.node.http.submission.SubmissionEndpoints;
 import io.mailraft.node.json.JsonInputException;
 import io.mailraft.node.json.JsonInputException.Fault;
 import java.io.IOException;
@@ -17,7 +20,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** GET /v1/domains/{domain}/check: checks a sender domain against the requirements of receivers. */
-final class DomainCheckEndpoint implements BlockingCalls.Call {
+public final class DomainCheckEndpoint implements BlockingCalls.Call {
   /** Limit of concurrent checks. A check can need many DNS lookups. */
   private static final int CONCURRENT_MAX = 8;
 
@@ -26,8 +29,18 @@ final class DomainCheckEndpoint implements BlockingCalls.Call {
   private final DomainCheck check;
   private final RequestLimiter limiter = new RequestLimiter(CONCURRENT_MAX);
 
-  DomainCheckEndpoint(DomainCheck check) {
+  private DomainCheckEndpoint(DomainCheck check) {
     this.check = check;
+  }
+
+  /** Registers the call with a server. */
+  public static void register(ServerBuilder server, SubmissionEndpoints shared, DomainCheck check) {
+    server
+        .route()
+        .get("/v1/domains/{domain}/check")
+        .build(
+            shared.service(
+                AccessRight.READ, new DomainCheckEndpoint(check), ProblemDetails.FORMAT));
   }
 
   @Override

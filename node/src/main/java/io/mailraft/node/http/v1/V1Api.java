@@ -3,11 +3,9 @@ package io.mailraft.node.http.v1;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.AccessRight;
-import io.mailraft.node.check.DomainCheck;
 import io.mailraft.node.http.server.BlockingCalls;
 import io.mailraft.node.http.submission.SubmissionEndpoints;
 import io.mailraft.node.http.submission.SuppressionAccess;
-import io.mailraft.node.report.ReportRecorder;
 import io.mailraft.router.Router;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -18,20 +16,13 @@ public final class V1Api {
   private final MessagesEndpoint messages;
   private final BatchEndpoint batch;
   private final MessageOrderEndpoints orders;
-  private final DomainCheckEndpoint domainCheck;
   private final SuppressionEndpoints suppressions;
-  private final ComplaintEndpoint complaint;
 
   /**
    * @param router current routing rules and zones
-   * @param check check of sender domains
    */
   public V1Api(
-      SubmissionEndpoints shared,
-      Supplier<Router> router,
-      DomainCheck check,
-      SuppressionAccess suppressions,
-      ReportRecorder reports) {
+      SubmissionEndpoints shared, Supplier<Router> router, SuppressionAccess suppressions) {
     this.shared = shared;
     MessageSubmitter submitter =
         MessageSubmitter.v1(shared.context(), shared.spools(), () -> router.get().zones());
@@ -44,9 +35,6 @@ public final class V1Api {
             BatchEndpoint.V1,
             Runtime.getRuntime().maxMemory() / 4);
     this.suppressions = new SuppressionEndpoints(shared.context(), shared.spools(), suppressions);
-    this.complaint =
-        new ComplaintEndpoint(shared.context(), shared.spools(), shared.access(), reports);
-    this.domainCheck = new DomainCheckEndpoint(check);
     this.orders = new MessageOrderEndpoints(shared.context(), shared.spools(), shared.access());
   }
 
@@ -72,12 +60,6 @@ public final class V1Api {
         .route()
         .post("/v1/messages/{id}/retry")
         .build(service(AccessRight.OPERATE, orders::retry))
-        .route()
-        .post("/v1/messages/{id}/complaint")
-        .build(service(AccessRight.OPERATE, complaint))
-        .route()
-        .get("/v1/domains/{domain}/check")
-        .build(service(AccessRight.READ, domainCheck))
         .route()
         .get("/v1/suppressions")
         .build(service(AccessRight.READ, suppressions::list))
