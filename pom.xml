@@ -16,18 +16,25 @@
     </license>
   </licenses>
 
-  <!-- The reactor's order is the order of DESIGN's arrows: a module sees only those above it. -->
+  <!-- A module can depend only on modules above it. -->
   <modules>
     <module>api-proto</module>
     <module>config</module>
     <module>router</module>
     <module>plugin-api</module>
     <module>testkit</module>
+    <module>mail</module>
     <module>queue-raft</module>
     <module>delivery</module>
+    <module>security</module>
+    <module>policy</module>
+    <module>ingress</module>
+    <module>feedback</module>
+    <module>admin</module>
     <module>node</module>
     <module>torture</module>
     <module>ops</module>
+    <module>system-tests</module>
   </modules>
 
   <!-- Every version is here and nowhere else. -->
@@ -179,8 +186,73 @@
       </dependency>
       <dependency>
         <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-mail</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-security</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-policy</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-ingress</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-feedback</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
         <artifactId>mailraft-node</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-ops</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-ingress</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-mail</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-policy</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-queue-raft</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-security</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>io.mailraft</groupId>
@@ -483,6 +555,24 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>${jar-plugin.version}</version>
+          <executions>
+            <!-- Fixtures for the tests of later modules. A module that has some binds this execution to the phase "package". -->
+            <execution>
+              <id>test-support</id>
+              <phase>none</phase>
+              <goals>
+                <goal>test-jar</goal>
+              </goals>
+              <configuration>
+                <!-- Maven resolves this jar even if it compiles no tests. -->
+                <skip>false</skip>
+                <excludes>
+                  <exclude>junit-platform.properties</exclude>
+                  <exclude>logback-test.xml</exclude>
+                </excludes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>

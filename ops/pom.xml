@@ -11,12 +11,6 @@
   <artifactId>mailraft-ops</artifactId>
   <name>Mailraft: ops</name>
 
-  <properties>
-    <!-- Several classes run in parallel in one process (junit-platform.properties), some with large messages. -->
-    <mailraft.tests.heap>1536m</mailraft.tests.heap>
-    <mailraft.tests.quick.forks>2</mailraft.tests.quick.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -55,26 +49,6 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-torture</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.microsoft.playwright</groupId>
-      <artifactId>playwright</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.deque.html.axe-core</groupId>
-      <artifactId>playwright</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -82,26 +56,18 @@
       <resource>
         <directory>src/main/resources</directory>
         <excludes>
-          <exclude>io/mailraft/ops/version.properties</exclude>
+          <exclude>io/mailraft/ops/command/version.properties</exclude>
         </excludes>
       </resource>
       <resource>
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <includes>
-          <include>io/mailraft/ops/version.properties</include>
+          <include>io/mailraft/ops/command/version.properties</include>
         </includes>
       </resource>
     </resources>
     <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <mailraft.aot>${project.build.directory}/nodes.aot</mailraft.aot>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
       <!-- Reads the classes of all libraries, so it runs only here, where all of them are. -->
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>

@@ -2,11 +2,11 @@ package io.mailraft.router;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.mailraft.config.Cidr;
-import io.mailraft.config.DomainPattern;
-import io.mailraft.config.ZoneConfig;
-import io.mailraft.config.ZoneRouting;
-import io.mailraft.node.mime.HeaderSectionFilter;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainPattern;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZoneRouting;
+import io.mailraft.mail.header.HeaderSectionFilter;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;

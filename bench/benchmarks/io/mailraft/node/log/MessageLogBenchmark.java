@@ -1,6 +1,6 @@
 package io.mailraft.node.log;
 
-import io.mailraft.config.LogConfig;
+import io.mailraft.config.node.LogConfig;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

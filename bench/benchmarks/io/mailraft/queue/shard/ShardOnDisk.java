@@ -11,7 +11,7 @@ import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.RocksMemory;

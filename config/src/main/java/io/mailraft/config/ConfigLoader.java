@@ -1,5 +1,30 @@
 package io.mailraft.config;
 
+import io.mailraft.config.document.ClusterDocumentReader;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.AccessConfig;
+import io.mailraft.config.node.AccessReader;
+import io.mailraft.config.node.AdminConfig;
+import io.mailraft.config.node.AdminEndpoint;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.ClusterReader;
+import io.mailraft.config.node.DeliveryConfig;
+import io.mailraft.config.node.DeliveryReader;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.ListenerReader;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.config.node.MetricsConfig;
+import io.mailraft.config.node.NodeConfig;
+import io.mailraft.config.node.QueueConfig;
+import io.mailraft.config.node.QueueReader;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.Setting;
+import io.mailraft.config.problem.SourceLines;
+import io.mailraft.config.yaml.YamlDocument;
+import io.mailraft.config.yaml.YamlSection;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +87,7 @@ public final class ConfigLoader {
     }
   }
 
-  static MailraftConfig parse(String text, String source) throws ConfigException {
+  public static MailraftConfig parse(String text, String source) throws ConfigException {
     return YamlDocument.read(text, source, ConfigLoader::read).config();
   }
 

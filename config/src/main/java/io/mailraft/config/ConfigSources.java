@@ -1,5 +1,14 @@
 package io.mailraft.config;
 
+import io.mailraft.config.node.ClusterReader;
+import io.mailraft.config.node.MembershipFile;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.SourceLines;
+import io.mailraft.config.yaml.YamlDocument;
+import io.mailraft.config.yaml.YamlMerger;
+import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.config.yaml.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,8 @@
 package io.mailraft.config;
 
 import com.google.common.base.Splitter;
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.Suggestion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

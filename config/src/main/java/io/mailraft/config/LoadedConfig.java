@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import io.mailraft.config.problem.Setting;
 import java.util.List;
 
 /**

@@ -1,5 +1,18 @@
 package io.mailraft.config;
 
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.AccessConfig;
+import io.mailraft.config.node.AdminConfig;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.DeliveryConfig;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.config.node.MetricsConfig;
+import io.mailraft.config.node.NodeConfig;
+import io.mailraft.config.node.QueueConfig;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.zone.ZoneConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

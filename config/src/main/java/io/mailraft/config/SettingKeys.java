@@ -2,6 +2,9 @@ package io.mailraft.config;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.yaml.YamlDocument;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;

@@ -6,10 +6,10 @@
  * {@link io.mailraft.config.ConfigLoader} merges {@link io.mailraft.config.ConfigSources}: {@code
  * mailraft.yaml}, {@code conf.d/*.yaml} and environment variables. The result is a {@link
  * io.mailraft.config.MailraftConfig}, or a list of all problems, each with its file and line and
- * the expected value. {@link io.mailraft.config.ClusterDocumentYaml} does the same for the cluster
- * document, which the control group stores as text. {@code mailraft.yaml} accepts the same keys to
- * define the initial cluster document. There is no separate schema: a key is known because a reader
- * requests it.
+ * the expected value. {@link io.mailraft.config.document.ClusterDocumentYaml} does the same for the
+ * cluster document, which the control group stores as text. {@code mailraft.yaml} accepts the same
+ * keys to define the initial cluster document. There is no separate schema: a key is known because
+ * a reader requests it.
  *
  * <h2>Invariants</h2>
  *
@@ -26,8 +26,8 @@
  *
  * <h2>Failure</h2>
  *
- * Every invalid file results in a {@link io.mailraft.config.ConfigException}. A file is never
- * partly applied.
+ * Every invalid file results in a {@link io.mailraft.config.problem.ConfigException}. A file is
+ * never partly applied.
  *
  * <h2>Security</h2>
  *

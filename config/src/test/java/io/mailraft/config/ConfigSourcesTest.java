@@ -3,6 +3,12 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.config.node.MembershipFile;
+import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.value.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -2,6 +2,11 @@ package io.mailraft.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.yaml.YamlDocument;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

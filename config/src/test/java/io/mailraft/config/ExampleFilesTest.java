@@ -2,6 +2,13 @@ package io.mailraft.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.value.HostPort;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

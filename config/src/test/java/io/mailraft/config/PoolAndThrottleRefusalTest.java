@@ -3,6 +3,8 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
 import java.util.stream.Collector;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

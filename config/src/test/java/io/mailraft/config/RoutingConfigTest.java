@@ -3,6 +3,14 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.receiver.Throttles;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainPattern;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZoneRouting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

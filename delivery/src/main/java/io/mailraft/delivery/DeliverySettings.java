@@ -1,7 +1,8 @@
 package io.mailraft.delivery;
 
-import io.mailraft.config.DeliveryConfig;
-import io.mailraft.config.DnsConfig;
+import io.mailraft.config.node.DeliveryConfig;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.delivery.engine.DeliveryEngine;
 import java.net.InetAddress;
 import java.util.List;
 

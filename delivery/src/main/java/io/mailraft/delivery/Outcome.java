@@ -1,6 +1,6 @@
 package io.mailraft.delivery;
 
-import io.mailraft.config.ReplyCategory;
+import io.mailraft.config.receiver.ReplyCategory;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,5 +1,6 @@
 package io.mailraft.delivery;
 
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.Optional;
 
 /** Source of the envelope senders of attempts. Called on event loops, so it must not block. */

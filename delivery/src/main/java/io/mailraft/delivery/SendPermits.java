@@ -4,8 +4,8 @@ import java.util.List;
 
 /**
  * Permits to start sends under the cluster's rate limits. Counters are named by {@link
- * io.mailraft.config.Throttle#counter} and {@link io.mailraft.config.Throttle#zoneCounter}; only
- * counters with a rate are passed.
+ * io.mailraft.config.receiver.Throttle#counter} and {@link
+ * io.mailraft.config.receiver.Throttle#zoneCounter}; only counters with a rate are passed.
  *
  * <p>All methods can be called from any thread and under locks. They do not block, and do not run
  * callbacks before they return.
@@ -64,7 +64,7 @@ public interface SendPermits {
   /**
    * Returns whether a warm-up has no sends left for the day, as far as this node knows.
    *
-   * @param warmUpCounter name from {@link io.mailraft.config.Throttle#warmUpCounter}
+   * @param warmUpCounter name from {@link io.mailraft.config.receiver.Throttle#warmUpCounter}
    */
   boolean spent(String warmUpCounter);
 }

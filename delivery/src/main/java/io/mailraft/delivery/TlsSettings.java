@@ -1,5 +1,6 @@
 package io.mailraft.delivery;
 
+import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.tls.StsPolicyStore;
 import javax.net.ssl.TrustManagerFactory;
 

@@ -1,9 +1,9 @@
 package io.mailraft.delivery;
 
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.ReceiverResolver;
-import io.mailraft.config.Throttle;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.receiver.Throttle;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ReceiverResolver;
+import io.mailraft.config.zone.ZoneConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -46,7 +46,7 @@ public record ZoneAssignment(
   }
 
   /** Returns this node's share of a connection limit; empty if the document has no such limit. */
-  OptionalInt share(String counter) {
+  public OptionalInt share(String counter) {
     return receivers
         .connections(counter)
         .map(Throttle::connections)

@@ -3,10 +3,10 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.delivery.DeliveryEngine} takes {@link io.mailraft.delivery.Claim}s, finds the
- * route of each (the zone's fixed next hop, or an MX lookup by RFC 5321 5.1), groups recipients of
- * one message at one site into transactions, and sends them over pooled connections. This package
- * has the interfaces that the rest of the node implements: {@link
+ * {@link io.mailraft.delivery.engine.DeliveryEngine} takes {@link io.mailraft.delivery.Claim}s,
+ * finds the route of each (the zone's fixed next hop, or an MX lookup by RFC 5321 5.1), groups
+ * recipients of one message at one site into transactions, and sends them over pooled connections.
+ * This package has the interfaces that the rest of the node implements: {@link
  * io.mailraft.delivery.MessageContentReader}, {@link io.mailraft.delivery.ContentConverter}, {@link
  * io.mailraft.delivery.LeaseCheck}, {@link io.mailraft.delivery.SendPermits}, {@link
  * io.mailraft.delivery.OutcomeSink}.

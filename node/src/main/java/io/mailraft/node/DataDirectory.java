@@ -1,6 +1,6 @@
 package io.mailraft.node;
 
-import io.mailraft.config.PrivateFiles;
+import io.mailraft.config.node.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;

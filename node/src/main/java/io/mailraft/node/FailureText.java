@@ -1,7 +1,7 @@
 package io.mailraft.node;
 
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.queue.Rejoin;
+import io.mailraft.queue.recovery.Rejoin;
 import io.mailraft.queue.store.CorruptStoreException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

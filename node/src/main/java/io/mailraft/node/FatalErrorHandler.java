@@ -1,6 +1,6 @@
 package io.mailraft.node;
 
-import io.mailraft.node.hook.PluginClassLoader;
+import io.mailraft.policy.hook.plugin.PluginClassLoader;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,17 +1,17 @@
 package io.mailraft.node;
 
 import io.mailraft.api.member.JoinRequest;
-import io.mailraft.config.BindErrors;
-import io.mailraft.config.ConfigException;
-import io.mailraft.config.HostPort;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.MembershipFile;
-import io.mailraft.config.Setting;
-import io.mailraft.node.join.ClusterJoin;
-import io.mailraft.queue.QueueSettings;
-import io.mailraft.queue.StoppedQueue;
+import io.mailraft.config.node.MembershipFile;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.Setting;
+import io.mailraft.config.value.BindErrors;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.Formats;
+import io.mailraft.queue.recovery.StoppedQueue;
+import io.mailraft.security.join.ClusterJoin;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.ServerSocket;

@@ -1,7 +1,7 @@
 package io.mailraft.node;
 
-import io.mailraft.config.HostPort;
-import io.mailraft.node.join.ClusterJoin;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.security.join.ClusterJoin;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,9 +1,9 @@
 package io.mailraft.node;
 
-import io.mailraft.config.ConfigException;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.MembershipFile;
+import io.mailraft.config.node.MembershipFile;
+import io.mailraft.config.problem.ConfigException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

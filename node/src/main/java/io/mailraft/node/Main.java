@@ -1,19 +1,19 @@
 package io.mailraft.node;
 
-import io.mailraft.config.ConfigException;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.Suggestion;
-import io.mailraft.node.auth.UsersFileCommand;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.Suggestion;
+import io.mailraft.mail.header.MailLibrary;
 import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.node.mime.MailLibrary;
 import io.mailraft.node.progress.CrashMarker;
 import io.mailraft.node.progress.StallException;
-import io.mailraft.queue.QueueSettings;
-import io.mailraft.queue.Rejoin;
-import io.mailraft.queue.raft.RemovedNodeException;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.member.RemovedNodeException;
+import io.mailraft.queue.recovery.Rejoin;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.security.account.UsersFileCommand;
 import java.io.Console;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -5,112 +5,117 @@ import static java.util.Objects.requireNonNull;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.admin.AccountService;
+import io.mailraft.admin.AdminService;
+import io.mailraft.admin.AdminServices;
+import io.mailraft.admin.BackupService;
+import io.mailraft.admin.KeysService;
+import io.mailraft.admin.NodeService;
+import io.mailraft.admin.QueueAdminService;
+import io.mailraft.admin.SuppressionService;
+import io.mailraft.admin.WebhookService;
+import io.mailraft.admin.audit.AuditEntries;
+import io.mailraft.admin.check.DeliveryProbes;
+import io.mailraft.admin.check.DomainCheck;
+import io.mailraft.admin.check.DomainMonitor;
+import io.mailraft.admin.check.ExpectedDkimRecord;
+import io.mailraft.admin.check.HeloNames;
+import io.mailraft.admin.check.ObservedSubmissions;
+import io.mailraft.admin.check.RecipientProbe;
+import io.mailraft.admin.document.ClusterNotices;
+import io.mailraft.admin.document.IgnoredSettings;
+import io.mailraft.admin.document.RewritingRpc;
+import io.mailraft.admin.document.RuleVersions;
+import io.mailraft.admin.traffic.TestMessages;
+import io.mailraft.admin.traffic.TrafficService;
 import io.mailraft.api.log.NodeAddresses;
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ConfigException;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
-import io.mailraft.config.HostPort;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.PeerCertificateFiles;
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.ReportSettings;
-import io.mailraft.config.Setting;
-import io.mailraft.config.SmtpConfig;
-import io.mailraft.config.SrsSettings;
-import io.mailraft.config.SuppressionSettings;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.Setting;
+import io.mailraft.config.rewriting.SrsSettings;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.zone.PoolSource;
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.DeliveryEngine;
 import io.mailraft.delivery.DeliverySettings;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.content.SigningContentConverter;
+import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.reply.ShippedRules;
 import io.mailraft.delivery.tls.Authorities;
-import io.mailraft.node.admin.AccountService;
-import io.mailraft.node.admin.AdminService;
-import io.mailraft.node.admin.AdminServices;
-import io.mailraft.node.admin.AuditEntries;
-import io.mailraft.node.admin.BackupService;
-import io.mailraft.node.admin.ClusterNotices;
-import io.mailraft.node.admin.IgnoredSettings;
-import io.mailraft.node.admin.KeysService;
-import io.mailraft.node.admin.NodeService;
-import io.mailraft.node.admin.QueueAdminService;
-import io.mailraft.node.admin.RewritingRpc;
-import io.mailraft.node.admin.SuppressionService;
-import io.mailraft.node.admin.WebhookService;
-import io.mailraft.node.auth.AccessControl;
-import io.mailraft.node.auth.ClientConnection;
-import io.mailraft.node.auth.FileWatcher;
-import io.mailraft.node.auth.ListenerSecurity;
-import io.mailraft.node.check.DeliveryProbes;
-import io.mailraft.node.check.DomainCheck;
-import io.mailraft.node.check.DomainMonitor;
-import io.mailraft.node.check.ExpectedDkimRecord;
-import io.mailraft.node.check.HeloNames;
-import io.mailraft.node.check.ObservedSubmissions;
-import io.mailraft.node.check.RecipientProbe;
-import io.mailraft.node.dkim.DkimKeySelector;
-import io.mailraft.node.dkim.DkimKeys;
-import io.mailraft.node.dkim.DkimTasks;
-import io.mailraft.node.dkim.ProvidedKeys;
-import io.mailraft.node.hook.DeliveryHooks;
-import io.mailraft.node.hook.HookChain;
-import io.mailraft.node.hook.HookLogins;
-import io.mailraft.node.hook.Hooks;
-import io.mailraft.node.hook.PluginFiles;
+import io.mailraft.feedback.notification.NotificationSender;
+import io.mailraft.feedback.quota.QuotaMonitor;
+import io.mailraft.feedback.report.EnvelopeSenders;
+import io.mailraft.feedback.report.ReportProcessor;
+import io.mailraft.feedback.report.ReportRecipients;
+import io.mailraft.feedback.report.ReportRecorder;
+import io.mailraft.feedback.report.ReportSubmission;
+import io.mailraft.feedback.report.SignedReturnPaths;
+import io.mailraft.feedback.webhook.WebhookClient;
+import io.mailraft.feedback.webhook.WebhookControl;
+import io.mailraft.feedback.webhook.WebhookSenders;
+import io.mailraft.ingress.http.SessionCalls;
+import io.mailraft.ingress.smtp.SessionLimit;
+import io.mailraft.ingress.smtp.SmtpListener;
+import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.node.adapter.DeliveryHooks;
+import io.mailraft.node.adapter.OwnListeners;
+import io.mailraft.node.adapter.QueueDeliveryAdapter;
+import io.mailraft.node.adapter.RefusalAdapter;
+import io.mailraft.node.adapter.ReplicatedStsPolicies;
+import io.mailraft.node.adapter.ZoneAdapter;
 import io.mailraft.node.http.AdminToken;
 import io.mailraft.node.http.HttpApi;
 import io.mailraft.node.http.HttpServers;
 import io.mailraft.node.http.NodeHealth;
-import io.mailraft.node.http.SessionCalls;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.metrics.MeteredUploads;
-import io.mailraft.node.notification.NotificationSender;
 import io.mailraft.node.progress.ConnectionShedder;
 import io.mailraft.node.progress.DeliveryWork;
 import io.mailraft.node.progress.ProgressWatchdog;
-import io.mailraft.node.quota.QuotaMonitor;
-import io.mailraft.node.reply.RuleVersions;
-import io.mailraft.node.report.EnvelopeSenders;
-import io.mailraft.node.report.ReportProcessor;
-import io.mailraft.node.report.ReportRecipients;
-import io.mailraft.node.report.ReportRecorder;
-import io.mailraft.node.report.ReportSubmission;
-import io.mailraft.node.report.SignedReturnPaths;
-import io.mailraft.node.scan.ContentChecks;
-import io.mailraft.node.secrets.SecretStore;
-import io.mailraft.node.secrets.SecretsKey;
-import io.mailraft.node.secrets.SecretsKeyAgreement;
-import io.mailraft.node.smtp.SessionLimit;
-import io.mailraft.node.smtp.SmtpListener;
-import io.mailraft.node.srs.SrsSenders;
-import io.mailraft.node.submission.HeapBudget;
-import io.mailraft.node.submission.Spool;
-import io.mailraft.node.suppression.AutomaticSuppression;
-import io.mailraft.node.suppression.SuppressionFilter;
-import io.mailraft.node.suppression.SuppressionList;
-import io.mailraft.node.traffic.TestMessages;
-import io.mailraft.node.traffic.TrafficService;
-import io.mailraft.node.webhook.WebhookClient;
-import io.mailraft.node.webhook.WebhookControl;
-import io.mailraft.node.webhook.WebhookSenders;
-import io.mailraft.queue.DeliveryOrders;
-import io.mailraft.queue.MessageId;
-import io.mailraft.queue.MessageSubmission;
-import io.mailraft.queue.OwnerFilter;
+import io.mailraft.policy.access.AccessControl;
+import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookLogins;
+import io.mailraft.policy.hook.Hooks;
+import io.mailraft.policy.hook.plugin.PluginFiles;
+import io.mailraft.policy.scan.ContentChecks;
+import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.policy.suppression.SuppressionFilter;
+import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.QueueException;
-import io.mailraft.queue.QueueSettings;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.queue.raft.Member;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
+import io.mailraft.security.auth.ClientConnection;
+import io.mailraft.security.auth.FileWatcher;
+import io.mailraft.security.dkim.DkimKeySelector;
+import io.mailraft.security.dkim.DkimKeys;
+import io.mailraft.security.dkim.DkimTasks;
+import io.mailraft.security.dkim.ProvidedKeys;
+import io.mailraft.security.secrets.SecretStore;
+import io.mailraft.security.secrets.SecretsKey;
+import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -134,7 +139,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One node of the cluster: creates, starts and stops listeners, queue, delivery and admin API. */
-final class Node implements AutoCloseable {
+public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
   /** Time limits for the steps of an orderly stop. Their sum is below 10 s. */
@@ -213,7 +218,7 @@ final class Node implements AutoCloseable {
    * @param onFatalError called once with a failure after which the process must end
    * @throws IOException if the data directory, the users file or a certificate cannot be used
    */
-  Node(
+  public Node(
       LoadedConfig loaded,
       Optional<HostPort> sink,
       Path directory,
@@ -610,7 +615,7 @@ final class Node implements AutoCloseable {
    * @throws IOException if an address cannot be bound
    * @throws InterruptedException if the start was interrupted
    */
-  String start() throws IOException, InterruptedException {
+  public String start() throws IOException, InterruptedException {
     delivery.dns().logDnssec();
     // Without connections to other nodes, the start does not end.
     certificateNotice().ifPresent(LOG::warn);

@@ -1,8 +1,8 @@
 package io.mailraft.node;
 
 import io.mailraft.config.ConfigSources;
-import io.mailraft.config.HostPort;
-import io.mailraft.config.Suggestion;
+import io.mailraft.config.problem.Suggestion;
+import io.mailraft.config.value.HostPort;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.mailraft.node;
 
-import io.mailraft.config.HostPort;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.queue.QueueSettings;
-import io.mailraft.queue.Recovery;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.recovery.Recovery;
 import io.mailraft.queue.store.CorruptStoreException;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,7 +1,7 @@
 package io.mailraft.node;
 
-import io.mailraft.config.ConfigException;
-import io.mailraft.config.NodeConfig;
+import io.mailraft.config.node.NodeConfig;
+import io.mailraft.config.problem.ConfigException;
 import java.util.Optional;
 
 /**

@@ -1,6 +1,6 @@
 package io.mailraft.node;
 
-import io.mailraft.config.Setting;
+import io.mailraft.config.problem.Setting;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

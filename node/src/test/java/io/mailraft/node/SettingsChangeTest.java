@@ -2,7 +2,7 @@ package io.mailraft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.Setting;
+import io.mailraft.config.problem.Setting;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,6 @@
 package io.mailraft.ops;
 
+import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,39 @@ package io.mailraft.ops;
 
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.ops.account.AccountCommand;
+import io.mailraft.ops.account.AuditCommand;
+import io.mailraft.ops.account.DkimCommand;
+import io.mailraft.ops.account.QuotaCommand;
+import io.mailraft.ops.account.SecretCommand;
+import io.mailraft.ops.backup.BackupCommand;
+import io.mailraft.ops.backup.RestoreCommand;
+import io.mailraft.ops.cluster.DemoCommand;
+import io.mailraft.ops.cluster.InitCommand;
+import io.mailraft.ops.cluster.NodeCommand;
+import io.mailraft.ops.cluster.ShardsCommand;
+import io.mailraft.ops.cluster.StatusCommand;
+import io.mailraft.ops.cluster.VerifyStateCommand;
+import io.mailraft.ops.command.CommandNames;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.Terminal;
+import io.mailraft.ops.command.VersionProvider;
+import io.mailraft.ops.diagnose.CheckCommand;
+import io.mailraft.ops.diagnose.ProbeCommand;
+import io.mailraft.ops.diagnose.RouteCommand;
+import io.mailraft.ops.diagnose.SendCommand;
+import io.mailraft.ops.diagnose.TopCommand;
+import io.mailraft.ops.diagnose.TraceCommand;
+import io.mailraft.ops.diagnose.WhyCommand;
+import io.mailraft.ops.document.ConfigCommand;
+import io.mailraft.ops.message.EventsCommand;
+import io.mailraft.ops.message.MessageCommand;
+import io.mailraft.ops.message.QueueCommand;
+import io.mailraft.ops.message.ResumeCommand;
+import io.mailraft.ops.message.SuppressionCommand;
+import io.mailraft.ops.message.SuspendCommand;
+import io.mailraft.ops.message.WebhookCommand;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +120,7 @@ public final class Main {
             args));
   }
 
-  static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
+  public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
     String[] words = CommandNames.current(args);
     CommandLine line = commands(words.length == 0 ? "" : words[0]);
     line.setOut(out);

@@ -3,15 +3,15 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.queue.Queue} accepts new messages ({@link io.mailraft.queue.Upload}), passes
- * claimed deliveries to the delivery engine, and reports their outcomes. The leaders of the Raft
- * groups can be on any node. {@link io.mailraft.queue.ClusterDocuments} reads and replaces the
- * cluster document, {@link io.mailraft.queue.QueueBrowser} lists the content of the queue, and
- * {@link io.mailraft.queue.DeliveryOrders} holds, resumes, cancels and immediately retries
- * deliveries.
+ * {@link io.mailraft.queue.Queue} accepts new messages ({@link io.mailraft.queue.submit.Upload}),
+ * passes claimed deliveries to the delivery engine, and reports their outcomes. The leaders of the
+ * Raft groups can be on any node. {@link io.mailraft.queue.operation.ClusterDocuments} reads and
+ * replaces the cluster document, {@link io.mailraft.queue.query.QueueBrowser} lists the content of
+ * the queue, and {@link io.mailraft.queue.operation.DeliveryOrders} holds, resumes, cancels and
+ * immediately retries deliveries.
  *
  * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or have a slow disk,
- * and balances the shards. {@link io.mailraft.queue.DrainOrders} drains nodes.
+ * and balances the shards. {@link io.mailraft.queue.operation.DrainOrders} drains nodes.
  *
  * <p>Subpackages:
  *
@@ -35,9 +35,9 @@
  *
  * A commit returns only after a majority of the nodes has the message on disk (I1).
  *
- * <p>A record that {@link io.mailraft.queue.LeaderClient} submits may be applied twice. All these
- * records are idempotent: messages and chunks by id, outcomes by the log index of their claim,
- * joins by incarnation, documents by token, and orders by the state that they produce.
+ * <p>A record that {@link io.mailraft.queue.replica.LeaderClient} submits may be applied twice. All
+ * these records are idempotent: messages and chunks by id, outcomes by the log index of their
+ * claim, joins by incarnation, documents by token, and orders by the state that they produce.
  *
  * <p>A node keeps each claim until its outcome is confirmed. The leader returns claims to the queue
  * that their node does not have.
@@ -56,8 +56,8 @@
  *
  * <h2>Security</h2>
  *
- * {@link io.mailraft.queue.LocalPeer} checks records from other nodes before they enter a log.
- * Except on loopback, the Raft port requires mutual TLS.
+ * {@link io.mailraft.queue.replica.LocalPeer} checks records from other nodes before they enter a
+ * log. Except on loopback, the Raft port requires mutual TLS.
  *
  * <h2>Known limits</h2>
  *

@@ -7,7 +7,7 @@ import static io.mailraft.queue.QueueCluster.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.mailraft.queue.shard.DeliveryCounts;
+import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.store.CorruptStoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import io.mailraft.queue.raft.GroupMembers;
 import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.raft.RecordFilter;
+import io.mailraft.queue.raft.group.RecordFilter;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
@@ -17,20 +17,20 @@ import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 
 /** Fake Raft group that is always led by another node. */
-final class FakeGroup implements RaftGroupHandle {
-  static final String LEADER = "n2";
+public final class FakeGroup implements RaftGroupHandle {
+  public static final String LEADER = "n2";
 
   private final LongFunction<CompletableFuture<AppliedPosition>> applied;
   private final RecordFilter gate;
 
-  FakeGroup() {
+  public FakeGroup() {
     this((record, level) -> record);
   }
 
   /**
    * @param gate check for proposed records
    */
-  FakeGroup(RecordFilter gate) {
+  public FakeGroup(RecordFilter gate) {
     this.applied = index -> CompletableFuture.completedFuture(AppliedPosition.START);
     this.gate = gate;
   }
@@ -38,7 +38,7 @@ final class FakeGroup implements RaftGroupHandle {
   /**
    * @param applied returns a future that completes when this replica has applied an index
    */
-  FakeGroup(LongFunction<CompletableFuture<AppliedPosition>> applied) {
+  public FakeGroup(LongFunction<CompletableFuture<AppliedPosition>> applied) {
     this.applied = applied;
     this.gate = (record, level) -> record;
   }

@@ -25,14 +25,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /** Fake peer service of a leader, with configurable answers. Records the subscriptions. */
-final class FakePeerService implements PeerService {
-  final List<Record> proposed = new CopyOnWriteArrayList<>();
-  final List<Attach> attached = new CopyOnWriteArrayList<>();
-  final List<ClaimListener> receivers = new CopyOnWriteArrayList<>();
+public final class FakePeerService implements PeerService {
+  public final List<Record> proposed = new CopyOnWriteArrayList<>();
+  public final List<Attach> attached = new CopyOnWriteArrayList<>();
+  public final List<ClaimListener> receivers = new CopyOnWriteArrayList<>();
   private final Function<Record, CompletableFuture<ApplyResult>> results;
   private final BiConsumer<FakePeerService, Map<String, Integer>> credited;
 
-  FakePeerService(
+  public FakePeerService(
       Function<Record, CompletableFuture<ApplyResult>> results,
       BiConsumer<FakePeerService, Map<String, Integer>> credited) {
     this.results = results;

@@ -3,9 +3,13 @@ package io.mailraft.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.ReplicaChecksum;
+import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.GroupMetrics;
-import io.mailraft.queue.raft.Member;
+import io.mailraft.queue.raft.member.Member;
 import io.mailraft.testkit.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,14 +3,18 @@ package io.mailraft.queue;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.ClusterConfig;
-import io.mailraft.config.HostPort;
-import io.mailraft.config.NodeConfig;
-import io.mailraft.config.QueueConfig;
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.TimelineConfig;
-import io.mailraft.queue.raft.Member;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.NodeConfig;
+import io.mailraft.config.node.QueueConfig;
+import io.mailraft.config.node.TimelineConfig;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.submit.Upload;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,8 +37,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /** Cluster of queue nodes in this process. Each node has a {@link Sink} as delivery engine. */
-final class QueueCluster implements AutoCloseable {
-  static final String ZONE = "default";
+public final class QueueCluster implements AutoCloseable {
+  public static final String ZONE = "default";
   static final Duration LEASE_TERM = Duration.ofSeconds(1);
   private static final Duration ELECTION = Duration.ofMillis(300);
   private static final int WANTED = 1000;
@@ -57,7 +61,7 @@ final class QueueCluster implements AutoCloseable {
   private Duration expireAfter = Duration.ofDays(2);
   private long snapshotLogBytes = 64 << 20;
 
-  QueueCluster(Path directory, int nodes, int shards) throws IOException {
+  public QueueCluster(Path directory, int nodes, int shards) throws IOException {
     this.directory = directory;
     // Unique, because Ratis keeps metrics per group id in the whole process, and the id depends on
     // the name.
@@ -68,7 +72,7 @@ final class QueueCluster implements AutoCloseable {
   }
 
   /** Sets the number of shards of nodes that are started later. */
-  QueueCluster shards(int number) {
+  public QueueCluster shards(int number) {
     shards = number;
     return this;
   }
@@ -77,22 +81,22 @@ final class QueueCluster implements AutoCloseable {
    * Sets the replicas of each shard for the first start. The smallest setting is 3, tests need
    * less.
    */
-  QueueCluster replicas(int number) {
+  public QueueCluster replicas(int number) {
     replicas = number;
     return this;
   }
 
-  QueueCluster leaseTerm(Duration term) {
+  public QueueCluster leaseTerm(Duration term) {
     leaseTerm = term;
     return this;
   }
 
-  QueueCluster uploadTimeout(Duration timeout) {
+  public QueueCluster uploadTimeout(Duration timeout) {
     uploadTimeout = timeout;
     return this;
   }
 
-  QueueCluster expireAfter(Duration age) {
+  public QueueCluster expireAfter(Duration age) {
     expireAfter = age;
     return this;
   }
@@ -102,13 +106,13 @@ final class QueueCluster implements AutoCloseable {
     return this;
   }
 
-  QueueCluster submitTimeout(Duration timeout) {
+  public QueueCluster submitTimeout(Duration timeout) {
     submitTimeout = timeout;
     return this;
   }
 
   /** Admits a new node to the running cluster, and starts it. Does not wait until it has joined. */
-  Queue join(String node, Optional<String> replaced) throws Exception {
+  public Queue join(String node, Optional<String> replaced) throws Exception {
     peers.put(node, new HostPort("127.0.0.1", FreePorts.free(1).getFirst()));
     sinks.putIfAbsent(node, new Sink());
     Queue any = running.values().iterator().next();
@@ -120,14 +124,14 @@ final class QueueCluster implements AutoCloseable {
   }
 
   /** Waits until all running nodes store new mail in this number of shards. */
-  void awaitShards(int number) {
+  public void awaitShards(int number) {
     await(
         number + " shards",
         () -> running.values().stream().allMatch(queue -> queue.groups().size() == number + 1));
   }
 
   /** Waits until all running nodes have a state for a node. */
-  void awaitState(String node, Member.State state) {
+  public void awaitState(String node, Member.State state) {
     await(
         node + " " + state + ", but " + describe(node),
         () ->
@@ -153,7 +157,7 @@ final class QueueCluster implements AutoCloseable {
     return peers;
   }
 
-  QueueCluster startAll() throws Exception {
+  public QueueCluster startAll() throws Exception {
     for (String node : peers.keySet()) {
       open(node);
     }
@@ -167,13 +171,13 @@ final class QueueCluster implements AutoCloseable {
     return this;
   }
 
-  Queue start(String node) throws Exception {
+  public Queue start(String node) throws Exception {
     Queue queue = open(node);
     queue.joined().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
     return queue;
   }
 
-  QueueSettings settings(String node) {
+  public QueueSettings settings(String node) {
     return new QueueSettings(
         new NodeConfig(node, data(node), List.of()),
         new ClusterConfig(
@@ -199,17 +203,17 @@ final class QueueCluster implements AutoCloseable {
   }
 
   /** Returns the time of all nodes. */
-  Instant now() {
+  public Instant now() {
     return Instant.now().plusMillis(skippedMillis.get());
   }
 
   /** Moves the clocks of all nodes forward. */
-  void skip(Duration time) {
+  public void skip(Duration time) {
     skippedMillis.addAndGet(time.toMillis());
   }
 
   /** Starts a node. Does not wait until it has joined. */
-  Queue open(String node) throws IOException {
+  public Queue open(String node) throws IOException {
     Files.createDirectories(data(node));
     Sink sink = sink(node);
     Queue queue = new Queue(settings(node), this::now, sink::take, sink, sink::broken);
@@ -220,7 +224,7 @@ final class QueueCluster implements AutoCloseable {
     return queue;
   }
 
-  void stop(String node) {
+  public void stop(String node) {
     sink(node).unbind();
     Queue queue = running.remove(node);
     if (queue != null) {
@@ -228,15 +232,15 @@ final class QueueCluster implements AutoCloseable {
     }
   }
 
-  Path data(String node) {
+  public Path data(String node) {
     return directory.resolve(node);
   }
 
-  Map<String, HostPort> peers() {
+  public Map<String, HostPort> peers() {
     return peers;
   }
 
-  Queue queue(String node) {
+  public Queue queue(String node) {
     Queue queue = running.get(node);
     if (queue == null) {
       throw new IllegalStateException(node + " does not run");
@@ -244,7 +248,7 @@ final class QueueCluster implements AutoCloseable {
     return queue;
   }
 
-  Sink sink(String node) {
+  public Sink sink(String node) {
     Sink sink = sinks.get(node);
     if (sink == null) {
       throw new IllegalStateException("there is no node " + node);
@@ -252,12 +256,12 @@ final class QueueCluster implements AutoCloseable {
     return sink;
   }
 
-  List<String> running() {
+  public List<String> running() {
     return List.copyOf(running.keySet());
   }
 
   /** Waits until all running nodes agree on the leader of a group, and returns it. */
-  String leader(String group) {
+  public String leader(String group) {
     String[] found = {""};
     await(
         "leader of " + group,
@@ -276,21 +280,21 @@ final class QueueCluster implements AutoCloseable {
     return found[0];
   }
 
-  String notLeading(String group) {
+  public String notLeading(String group) {
     String leader = leader(group);
     return running.keySet().stream().filter(node -> !node.equals(leader)).findFirst().orElseThrow();
   }
 
   /** Returns how often all nodes together have reported a delivery as delivered. */
-  int deliveredTimes(MessageId id, int seq) {
+  public int deliveredTimes(MessageId id, int seq) {
     return sinks.values().stream().mapToInt(sink -> sink.deliveredTimes(id, seq)).sum();
   }
 
-  int delivered() {
+  public int delivered() {
     return sinks.values().stream().mapToInt(Sink::delivered).sum();
   }
 
-  int held() {
+  public int held() {
     // A sink keeps its claims when the lease of its node expires. Another sink then has them, too.
     return Math.toIntExact(
         sinks.values().stream()
@@ -301,19 +305,19 @@ final class QueueCluster implements AutoCloseable {
   }
 
   /** Waits until no node has an open delivery. */
-  void awaitEmpty() {
+  public void awaitEmpty() {
     for (Queue queue : running.values()) {
       await("empty queue, but " + queue.zones(), () -> queue.zones().isEmpty());
     }
   }
 
-  static byte[] body(int bytes) {
+  public static byte[] body(int bytes) {
     byte[] body = new byte[bytes];
     new Random(bytes).nextBytes(body);
     return body;
   }
 
-  static List<Recipient> recipients(int count) {
+  public static List<Recipient> recipients(int count) {
     List<Recipient> recipients = new ArrayList<>();
     for (int seq = 1; seq <= count; seq++) {
       recipients.add(
@@ -327,11 +331,11 @@ final class QueueCluster implements AutoCloseable {
     return recipients;
   }
 
-  static Envelope envelope() {
+  public static Envelope envelope() {
     return Envelope.newBuilder().setSender("sender@example.com").build();
   }
 
-  static MessageId submit(Queue queue, byte[] body, int recipients) throws QueueException {
+  public static MessageId submit(Queue queue, byte[] body, int recipients) throws QueueException {
     try (Upload upload = queue.begin()) {
       upload.write(ByteBuffer.wrap(body));
       upload.commit(envelope(), recipients(recipients));
@@ -339,7 +343,7 @@ final class QueueCluster implements AutoCloseable {
     }
   }
 
-  static void await(String what, BooleanSupplier condition) {
+  public static void await(String what, BooleanSupplier condition) {
     long end = System.nanoTime() + TestTimeout.MAX.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {

@@ -5,7 +5,10 @@ import static io.mailraft.queue.QueueCluster.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.queue.raft.Member;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.operation.ClusterMembers;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.recovery.Rejoin;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashSet;

@@ -3,8 +3,11 @@ package io.mailraft.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.HostPort;
-import io.mailraft.queue.raft.Member;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.operation.ClusterMembers;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.recovery.Rejoin;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashSet;

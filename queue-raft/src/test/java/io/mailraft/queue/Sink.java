@@ -10,7 +10,11 @@ import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.queue.control.NodeAssignment;
-import io.mailraft.queue.shard.DeliveryId;
+import io.mailraft.queue.model.ClaimedDelivery;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.MessageContent;
+import io.mailraft.queue.shard.row.DeliveryId;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,13 +26,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Minimal delivery engine for tests. Reports an outcome for each claim, or holds the claims. */
-final class Sink implements Queue.Host {
+public final class Sink implements Queue.Host {
 
   /** Local address of attempts that bounce. */
   static final String SOURCE = "192.0.2.1";
 
   /** Treatment of claims. */
-  enum Manner {
+  public enum Manner {
     DELIVER,
     DEFER_SHORTLY,
     DEFER,
@@ -96,7 +100,7 @@ final class Sink implements Queue.Host {
   }
 
   /** Returns the last assignment. */
-  Optional<NodeAssignment> assignment() {
+  public Optional<NodeAssignment> assignment() {
     return assignment;
   }
 
@@ -104,7 +108,7 @@ final class Sink implements Queue.Host {
     failures.add(reason);
   }
 
-  List<Throwable> failures() {
+  public List<Throwable> failures() {
     return failures;
   }
 
@@ -117,7 +121,7 @@ final class Sink implements Queue.Host {
   }
 
   /** Sets the treatment of the held claims and of all later ones. */
-  synchronized Sink manner(Manner next) {
+  public synchronized Sink manner(Manner next) {
     manner = next;
     work();
     return this;
@@ -181,19 +185,19 @@ final class Sink implements Queue.Host {
     }
   }
 
-  synchronized List<ClaimedDelivery> held() {
+  public synchronized List<ClaimedDelivery> held() {
     return List.copyOf(held);
   }
 
-  synchronized int deliveredTimes(MessageId id, int seq) {
+  public synchronized int deliveredTimes(MessageId id, int seq) {
     return delivered.getOrDefault(new Key(id, seq), 0);
   }
 
-  synchronized int delivered() {
+  public synchronized int delivered() {
     return delivered.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  synchronized Optional<byte[]> content(MessageId id) {
+  public synchronized Optional<byte[]> content(MessageId id) {
     return Optional.ofNullable(contents.get(id));
   }
 }

@@ -1,6 +1,6 @@
 package io.mailraft.router;
 
-import io.mailraft.config.DomainPattern;
+import io.mailraft.config.value.DomainPattern;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

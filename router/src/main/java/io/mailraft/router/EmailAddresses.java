@@ -1,8 +1,8 @@
 package io.mailraft.router;
 
 import com.google.re2j.Pattern;
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.DomainName;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.DomainName;
 import java.net.InetAddress;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.mailraft.router;
 
-import io.mailraft.config.AsciiCase;
+import io.mailraft.config.value.AsciiCase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.mailraft.router;
 
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.router.SkippedZone.Reason;
 import java.util.ArrayList;
 import java.util.List;

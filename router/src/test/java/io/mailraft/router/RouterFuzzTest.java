@@ -2,10 +2,10 @@ package io.mailraft.router;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.Cidr;
-import io.mailraft.config.DomainPattern;
-import io.mailraft.config.ZoneConfig;
-import io.mailraft.config.ZoneRouting;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainPattern;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZoneRouting;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -3,8 +3,8 @@ package io.mailraft.router;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.router.SkippedZone.Reason;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,9 @@
 package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.ExitCodes;
+import io.mailraft.torture.plan.FaultInjection;
+import io.mailraft.torture.plan.FileDamage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +20,7 @@ import java.util.stream.Stream;
  * Injectors that delete or damage the data of a node. They do not restore it; the node rejoins
  * during recovery.
  */
-final class DataFaults {
+public final class DataFaults {
   private DataFaults() {}
 
   /** Returns the file with the settings that a node gets when it joins a cluster. */
@@ -26,7 +29,7 @@ final class DataFaults {
   }
 
   /** Deletes the content of a directory. */
-  static void empty(Path directory) throws IOException {
+  public static void empty(Path directory) throws IOException {
     List<Path> paths;
     try (Stream<Path> tree = Files.walk(directory)) {
       paths = tree.sorted(Comparator.reverseOrder()).toList();

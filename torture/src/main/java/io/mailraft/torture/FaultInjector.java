@@ -1,6 +1,7 @@
 package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.plan.FaultInjection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

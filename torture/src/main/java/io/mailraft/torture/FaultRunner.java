@@ -2,6 +2,12 @@ package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.DisruptionLog;
+import io.mailraft.torture.check.ExitCodes;
+import io.mailraft.torture.check.Finding;
+import io.mailraft.torture.check.LeadershipMonitor;
+import io.mailraft.torture.plan.FaultInjection;
+import io.mailraft.torture.plan.FaultKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

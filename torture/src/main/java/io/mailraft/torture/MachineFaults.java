@@ -1,8 +1,11 @@
 package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.faults.NodeNetwork;
 import io.mailraft.torture.faults.SyscallFault;
+import io.mailraft.torture.plan.FaultInjection;
+import io.mailraft.torture.plan.FaultKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;

@@ -5,6 +5,7 @@ import io.mailraft.torture.faults.FakeClock;
 import io.mailraft.torture.faults.LoopDisk;
 import io.mailraft.torture.faults.NodeNetwork;
 import io.mailraft.torture.faults.SyscallFault;
+import io.mailraft.torture.plan.FaultKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

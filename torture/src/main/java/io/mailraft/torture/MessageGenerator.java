@@ -9,7 +9,7 @@ import java.util.Random;
  * Generator of test messages. Each message is a pure function of the seed and its number. Most are
  * small; some exceed the size of a log record, so that they are uploaded in chunks (I3).
  */
-final class MessageGenerator {
+public final class MessageGenerator {
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;
   private static final int RECIPIENTS_MAX = 3;
   private static final int SMALL_BYTES_MAX = 4 << 10;
@@ -19,12 +19,12 @@ final class MessageGenerator {
 
   private final long seed;
 
-  MessageGenerator(long seed) {
+  public MessageGenerator(long seed) {
     this.seed = seed;
   }
 
   /** Returns the message with this number. */
-  TestMessage message(int number) {
+  public TestMessage message(int number) {
     Random random = new Random(seed * 31 + number * GOLDEN);
     String id = Long.toHexString(seed) + "-" + number;
     List<String> recipients =

@@ -1,6 +1,10 @@
 package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.DisruptionLog;
+import io.mailraft.torture.check.ExitCodes;
+import io.mailraft.torture.plan.FaultInjection;
+import io.mailraft.torture.plan.FaultKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -2,6 +2,9 @@ package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.ExitCodes;
+import io.mailraft.torture.plan.FaultInjection;
+import io.mailraft.torture.plan.FaultKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,10 @@
 package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.torture.check.OutcomeLedger;
+import io.mailraft.torture.check.RunResult;
+import io.mailraft.torture.plan.BugScenario;
+import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.seededbugs.SeededBug;
 import java.io.PrintWriter;
 import java.nio.file.Path;

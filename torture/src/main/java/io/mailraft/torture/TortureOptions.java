@@ -1,5 +1,10 @@
 package io.mailraft.torture;
 
+import io.mailraft.torture.check.OutcomeLedger;
+import io.mailraft.torture.plan.BugScenario;
+import io.mailraft.torture.plan.FaultKind;
+import io.mailraft.torture.plan.FaultPlan;
+import io.mailraft.torture.plan.PlannedMembers;
 import io.mailraft.torture.seededbugs.SeededBug;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -4,6 +4,7 @@ import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
+import io.mailraft.torture.check.OutcomeLedger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -4,9 +4,9 @@
  * <h2>Purpose</h2>
  *
  * {@code torture/run} starts three or five nodes and submits mail to all of them. It runs rounds of
- * faults that {@link io.mailraft.torture.FaultPlan} derives from a seed: a quiet time, one or two
- * faults, recovery. The sink fails as well: it rejects, hangs, and disconnects before or after it
- * has accepted a message. At the end, every {@link io.mailraft.torture.Check} must pass.
+ * faults that {@link io.mailraft.torture.plan.FaultPlan} derives from a seed: a quiet time, one or
+ * two faults, recovery. The sink fails as well: it rejects, hangs, and disconnects before or after
+ * it has accepted a message. At the end, every {@link io.mailraft.torture.check.Check} must pass.
  *
  * <p>{@code --plant NAME} seeds a bug into every node, see {@code io.mailraft.torture.seededbugs}.
  * The run must then end with a finding. {@code SeededBugsTest} does this for all bugs. It takes

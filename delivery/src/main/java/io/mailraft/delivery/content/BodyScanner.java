@@ -1,7 +1,7 @@
 package io.mailraft.delivery.content;
 
-import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.dkim.BodyHash;
+import io.mailraft.mail.mime.BodyProperties;
 import java.util.Base64;
 
 /**

@@ -3,7 +3,7 @@ package io.mailraft.delivery.content;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.MessageContentReader.OpenContent;
-import io.mailraft.delivery.mime.SevenBitConverter;
+import io.mailraft.mail.mime.SevenBitConverter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 

@@ -2,8 +2,8 @@ package io.mailraft.delivery.content;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.delivery.UnsendableContentException;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.mail.mime.UnsendableContentException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.mailraft.delivery.content;
 
-import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
 import io.mailraft.delivery.ContentWork;
@@ -8,10 +7,11 @@ import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageContentReader.OpenContent;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.delivery.mime.BodyLimits;
-import io.mailraft.delivery.mime.HeaderEditor;
-import io.mailraft.delivery.mime.HeaderFields;
-import io.mailraft.delivery.mime.SevenBitConverter;
+import io.mailraft.mail.mime.BodyLimits;
+import io.mailraft.mail.mime.BodyProperties;
+import io.mailraft.mail.mime.HeaderEditor;
+import io.mailraft.mail.mime.HeaderFields;
+import io.mailraft.mail.mime.SevenBitConverter;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.ByteArrayOutputStream;

@@ -26,8 +26,8 @@ public interface SigningKeySelector {
   /**
    * Returns the keys for a message. May block for disk I/O.
    *
-   * @throws io.mailraft.delivery.UnsendableContentException if the message must not be sent without
-   *     a signature
+   * @throws io.mailraft.mail.mime.UnsendableContentException if the message must not be sent
+   *     without a signature
    * @throws IOException if the keys cannot be read now
    */
   Selection select(Claim claim) throws IOException;

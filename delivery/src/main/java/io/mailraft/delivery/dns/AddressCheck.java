@@ -1,6 +1,6 @@
 package io.mailraft.delivery.dns;
 
-import io.mailraft.config.Cidr;
+import io.mailraft.config.value.Cidr;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;

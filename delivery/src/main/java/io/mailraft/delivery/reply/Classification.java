@@ -1,7 +1,7 @@
 package io.mailraft.delivery.reply;
 
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.ReplyCategory;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
 import java.util.Set;
 
 /**

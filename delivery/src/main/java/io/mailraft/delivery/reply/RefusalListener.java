@@ -1,7 +1,7 @@
 package io.mailraft.delivery.reply;
 
-import io.mailraft.config.AutomationRule;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,7 +17,7 @@ public interface RefusalListener {
    *
    * @param zone name of the sending zone
    * @param site name under which the receiver's refusals are counted, see {@link
-   *     io.mailraft.config.ReceiverResolver#siteName}
+   *     io.mailraft.config.zone.ReceiverResolver#siteName}
    * @param source local address; for connections from the node's own addresses, the one that
    *     represents all of them
    * @param host name and address of the remote host

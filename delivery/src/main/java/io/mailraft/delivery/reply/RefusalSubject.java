@@ -1,9 +1,9 @@
 package io.mailraft.delivery.reply;
 
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.delivery.ReplyContext;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.reply.Classification.Scope;
+import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.router.EmailAddresses;
 import java.util.List;
 import java.util.Set;

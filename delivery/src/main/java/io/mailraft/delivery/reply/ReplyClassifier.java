@@ -1,6 +1,6 @@
 package io.mailraft.delivery.reply;
 
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.mail.smtp.SmtpReply;
 
 /** Classifier of refusals. */
 public interface ReplyClassifier {

@@ -1,9 +1,9 @@
 package io.mailraft.delivery.reply;
 
 import com.google.common.base.Splitter;
-import io.mailraft.config.DomainPattern;
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.ReplyCategory;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.DomainPattern;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;

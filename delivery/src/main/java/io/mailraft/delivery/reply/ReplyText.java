@@ -4,9 +4,9 @@ import static io.mailraft.delivery.reply.MarkedText.isDigit;
 import static io.mailraft.delivery.reply.MarkedText.isLetter;
 import static io.mailraft.delivery.reply.MarkedText.isLetterOrDigit;
 
-import io.mailraft.config.AsciiCase;
-import io.mailraft.delivery.ReplyContext;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.router.EmailAddresses;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;

@@ -2,12 +2,12 @@ package io.mailraft.delivery.reply;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.config.ReplyRule;
-import io.mailraft.delivery.ReplyContext;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.receiver.ReplyRule;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package io.mailraft.delivery.route;
 
-import io.mailraft.config.ZonePool;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.ClusterListeners;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.mailraft.delivery.route;
 
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.ZoneConfig;
-import io.mailraft.config.ZoneSecurity;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.DomainCertificates;
 import io.mailraft.delivery.tls.DomainTls;
 import io.mailraft.delivery.tls.StsPolicy;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;

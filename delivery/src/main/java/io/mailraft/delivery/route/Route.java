@@ -1,9 +1,9 @@
 package io.mailraft.delivery.route;
 
-import io.mailraft.config.ZoneConfig;
-import io.mailraft.config.ZoneSecurity;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.tls.DomainTls;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.route;
 
-import io.mailraft.config.PoolSource;
+import io.mailraft.config.zone.PoolSource;
 import io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.InetAddress;

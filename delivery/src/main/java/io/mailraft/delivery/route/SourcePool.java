@@ -1,7 +1,7 @@
 package io.mailraft.delivery.route;
 
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.ZonePool;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.ZoneAssignment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

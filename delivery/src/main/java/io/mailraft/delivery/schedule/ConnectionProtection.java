@@ -1,7 +1,7 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.TlsLevel;
-import io.mailraft.config.ZoneSecurity;
+import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.ZoneSecurity;
 
 /** Configured protection of a connection. The connection closes after these settings change. */
 record ConnectionProtection(TlsLevel tls, ZoneSecurity security) {}

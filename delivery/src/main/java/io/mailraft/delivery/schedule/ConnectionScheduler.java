@@ -1,5 +1,7 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.delivery.schedule.limit.ConnectionCharge;
+import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReplyCategory;
+import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.micrometer.core.instrument.Counter;

@@ -1,8 +1,11 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverSettings;
+import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.ClaimDemandListener;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.claim.DomainClaims;
+import io.mailraft.delivery.schedule.claim.LimitedDomainMemory;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

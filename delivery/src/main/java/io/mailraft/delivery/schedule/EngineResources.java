@@ -1,10 +1,13 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverSettings;
+import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.MxResolver;
+import io.mailraft.delivery.schedule.claim.LimitedDomainMemory;
+import io.mailraft.delivery.schedule.limit.ConnectionLimits;
+import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.netty.channel.EventLoopGroup;

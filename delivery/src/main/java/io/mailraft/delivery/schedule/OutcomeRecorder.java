@@ -1,16 +1,17 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.Durations;
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.ReplyCategory;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.Durations;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

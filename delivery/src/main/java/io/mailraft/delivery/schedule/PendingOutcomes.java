@@ -1,7 +1,8 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,10 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.schedule.limit.ConnectionCharge;
+import io.mailraft.delivery.schedule.limit.ConnectionLimits;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.SmtpConnection;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.Optional;
 
 /** A connection in the pool of a site. Its fields are guarded by the zone's lock. */

@@ -1,15 +1,19 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverPolicy;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.Throttle;
-import io.mailraft.config.TlsLevel;
-import io.mailraft.config.ZoneSecurity;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverPolicy;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.Throttle;
+import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.route.HostAddressResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.claim.ClaimQueue;
+import io.mailraft.delivery.schedule.claim.DomainClaims;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;

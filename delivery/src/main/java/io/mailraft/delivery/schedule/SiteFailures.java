@@ -1,10 +1,11 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

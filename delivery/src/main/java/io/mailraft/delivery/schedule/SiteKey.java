@@ -1,8 +1,8 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverPolicy;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.Throttle;
+import io.mailraft.config.receiver.ReceiverPolicy;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.route.Route;
 import java.net.InetAddress;
 import java.util.List;

@@ -1,6 +1,12 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.delivery.route.Source;
+import io.mailraft.delivery.schedule.claim.ClaimQueue;
+import io.mailraft.delivery.schedule.limit.ConcurrencyWindow;
+import io.mailraft.delivery.schedule.limit.ConnectionCharge;
+import io.mailraft.delivery.schedule.limit.ConnectionLimits;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
+import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import java.util.ArrayDeque;
 import java.util.HashSet;

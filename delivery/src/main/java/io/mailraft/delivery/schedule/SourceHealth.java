@@ -1,8 +1,8 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.smtp.AttemptRoute;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -1,13 +1,16 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.LeaseCheck;
 import io.mailraft.delivery.ReturnPaths;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.claim.ClaimQueue;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.LearnedLimits;
 import io.mailraft.delivery.smtp.SmtpTransaction;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.smtp.HostExchange;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

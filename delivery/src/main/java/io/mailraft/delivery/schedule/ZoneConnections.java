@@ -1,8 +1,11 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ZoneSecurity;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.limit.ConnectionCharge;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
+import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.HostExchange;
@@ -12,6 +15,7 @@ import io.mailraft.delivery.smtp.SmtpConnection;
 import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.delivery.smtp.TlsHistory;
 import io.mailraft.delivery.tls.TlsPolicy;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

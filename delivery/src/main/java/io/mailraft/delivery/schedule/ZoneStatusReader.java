@@ -1,12 +1,16 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.Rate;
+import io.mailraft.config.value.Rate;
 import io.mailraft.delivery.ClaimProgress;
 import io.mailraft.delivery.ConnectionUsage;
 import io.mailraft.delivery.DomainStatus;
 import io.mailraft.delivery.SiteReport;
 import io.mailraft.delivery.SiteStatus;
 import io.mailraft.delivery.ZoneAssignment;
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.claim.DomainClaims;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
+import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.AttemptTimer;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.SmtpTransaction;

@@ -1,12 +1,11 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.TlsLevel;
-import io.mailraft.config.ZonePool;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.SecretReader;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -17,6 +16,7 @@ import io.mailraft.delivery.tls.TlsContexts;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.delivery.tls.TlsPolicyResolver;
 import io.mailraft.delivery.trace.ConversationTracer;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.mail.smtp.SmtpReply;
 
 /**
  * Phase of a connection: handles the events of the connection on its event loop.

@@ -1,7 +1,7 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;

@@ -1,7 +1,7 @@
 package io.mailraft.delivery.smtp;
 
 import com.google.common.base.Splitter;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.List;
 import java.util.Locale;
 

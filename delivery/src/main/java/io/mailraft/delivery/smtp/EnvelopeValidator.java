@@ -1,7 +1,7 @@
 package io.mailraft.delivery.smtp;
 
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.Optional;
 
 /** Validation of envelope addresses before they are used in SMTP commands. */

@@ -1,13 +1,13 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.config.TlsLevel;
-import io.mailraft.config.ZoneSecurity;
+import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.SecretReader;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.route.HostAddressResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.delivery.tls.TlsPolicyResolver;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;

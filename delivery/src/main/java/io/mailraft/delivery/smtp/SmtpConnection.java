@@ -1,8 +1,7 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -10,6 +9,7 @@ import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.tls.CertificateProblem;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.delivery.trace.ConversationTracer;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;

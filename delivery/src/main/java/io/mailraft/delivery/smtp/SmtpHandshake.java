@@ -1,11 +1,11 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.ReplyAction;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.delivery.tls.TlsContexts;
 import io.mailraft.delivery.tls.TlsPolicy;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.handler.codec.smtp.DefaultSmtpRequest;
 import io.netty.handler.codec.smtp.SmtpRequests;
 import io.netty.handler.ssl.SslHandler;

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Base64;

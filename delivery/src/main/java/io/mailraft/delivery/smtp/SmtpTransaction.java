@@ -1,8 +1,8 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.ReplyCategory;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ClaimProgress;
 import io.mailraft.delivery.ContentConverter;
@@ -10,11 +10,11 @@ import io.mailraft.delivery.DsnParameters;
 import io.mailraft.delivery.LeaseCheck;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
-import io.mailraft.delivery.ReplyContext;
 import io.mailraft.delivery.ReturnPaths;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.HostLimit;
+import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.handler.codec.smtp.DefaultSmtpRequest;
 import io.netty.handler.codec.smtp.LastSmtpContent;
 import io.netty.handler.codec.smtp.SmtpCommand;

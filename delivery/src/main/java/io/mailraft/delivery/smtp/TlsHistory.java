@@ -2,8 +2,8 @@ package io.mailraft.delivery.smtp;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.tls.CertificateCheck;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;

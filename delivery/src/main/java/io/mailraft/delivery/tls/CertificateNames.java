@@ -1,6 +1,6 @@
 package io.mailraft.delivery.tls;
 
-import io.mailraft.config.AsciiCase;
+import io.mailraft.config.value.AsciiCase;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package io.mailraft.delivery.tls;
 
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.config.AsciiCase;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.mailraft.delivery.tls;
 
 import com.google.common.base.Splitter;
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.TextForm;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.TextForm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

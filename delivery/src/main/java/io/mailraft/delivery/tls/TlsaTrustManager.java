@@ -1,6 +1,6 @@
 package io.mailraft.delivery.tls;
 
-import io.mailraft.config.AsciiCase;
+import io.mailraft.config.value.AsciiCase;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.trace;
 
-import io.mailraft.config.SitePattern;
+import io.mailraft.config.value.SitePattern;
 import io.mailraft.delivery.trace.TracedLine.Direction;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,8 +1,8 @@
 package io.mailraft.delivery.trace;
 
 import com.google.common.base.Splitter;
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.trace.TracedLine.Direction;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.delivery.BodyProperties;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
 import io.mailraft.delivery.MessageContentReader;
@@ -13,7 +12,8 @@ import io.mailraft.delivery.SigningPermission;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.delivery.mime.GeneratedMessage;
+import io.mailraft.mail.mime.BodyProperties;
+import io.mailraft.mail.mime.GeneratedMessage;
 import io.mailraft.testkit.DkimVerifier;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;

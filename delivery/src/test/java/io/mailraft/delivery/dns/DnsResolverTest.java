@@ -3,8 +3,8 @@ package io.mailraft.delivery.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.DnsConfig;
-import io.mailraft.config.HostPort;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;

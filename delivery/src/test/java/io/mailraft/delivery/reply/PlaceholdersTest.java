@@ -2,12 +2,12 @@ package io.mailraft.delivery.reply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.AsciiCase;
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.delivery.ReplyContext;
-import io.mailraft.delivery.ReplyContext.Stage;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.mail.smtp.ReplyContext.Stage;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

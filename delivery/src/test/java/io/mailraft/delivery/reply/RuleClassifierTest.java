@@ -3,11 +3,11 @@ package io.mailraft.delivery.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.config.ReplyRule;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.receiver.ReplyRule;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.mailraft.delivery.reply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.ReplyAction;
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

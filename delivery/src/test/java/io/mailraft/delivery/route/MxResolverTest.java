@@ -3,9 +3,9 @@ package io.mailraft.delivery.route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.mailraft.config.DnsConfig;
-import io.mailraft.config.HostPort;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.DomainCertificates;
 import io.mailraft.delivery.tls.StsPolicy;

@@ -3,11 +3,11 @@ package io.mailraft.delivery.route;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.ZonePool.Ipv6;
-import io.mailraft.config.ZonePool.PoolHash;
-import io.mailraft.delivery.Rig;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ZonePool.Ipv6;
+import io.mailraft.config.zone.ZonePool.PoolHash;
 import io.mailraft.delivery.ZoneAssignment;
+import io.mailraft.delivery.engine.rig.Rig;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;

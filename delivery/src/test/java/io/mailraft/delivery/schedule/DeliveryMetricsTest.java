@@ -3,9 +3,9 @@ package io.mailraft.delivery.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import io.mailraft.delivery.Claims;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
+import io.mailraft.delivery.engine.rig.Claims;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Objects;

@@ -2,8 +2,8 @@ package io.mailraft.delivery.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.ReplyCategory;
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.mail.smtp.SmtpReply;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;

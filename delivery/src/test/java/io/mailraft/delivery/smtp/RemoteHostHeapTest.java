@@ -3,9 +3,9 @@ package io.mailraft.delivery.smtp;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.delivery.SmtpReply;
 import io.mailraft.delivery.tls.CertificateCheck;
 import io.mailraft.delivery.tls.TlsaData;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.testkit.cluster.Await;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.config.Cidr;
-import io.mailraft.config.DnsConfig;
-import io.mailraft.config.HostPort;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.testkit.FakeDnsServer;

@@ -2,9 +2,9 @@ package io.mailraft.delivery.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.DnsConfig;
-import io.mailraft.config.HostPort;
-import io.mailraft.config.TlsLevel;
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.value.TlsLevel;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.testkit.FakeDnsServer;
 import java.io.IOException;

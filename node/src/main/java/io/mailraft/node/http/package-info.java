@@ -39,10 +39,9 @@
  * too, {@code /metrics} and the reasons in {@code /readyz} need no account. {@code X-Forwarded-For}
  * is used only from the configured proxies.
  *
- * <p>Calls access the queue through {@link io.mailraft.node.http.submission.QueueAccess}, which
- * enforces the rights of each client. The code that reads a request body enforces its size and time
- * limits. {@link io.mailraft.node.submission.HeapBudget} limits the heap that JSON, header sections
- * and recipients use, for each request and in total.
+ * <p>Calls access the queue through {@code QueueAccess}, which enforces the rights of each client.
+ * The code that reads a request body enforces its size and time limits. {@code HeapBudget} limits
+ * the heap that JSON, header sections and recipients use, for each request and in total.
  *
  * <h2>Known limits</h2>
  *

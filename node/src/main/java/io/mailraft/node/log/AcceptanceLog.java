@@ -1,6 +1,6 @@
 package io.mailraft.node.log;
 
-import io.mailraft.queue.QueueException;
+import io.mailraft.queue.model.QueueException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;

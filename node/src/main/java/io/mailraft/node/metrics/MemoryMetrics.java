@@ -1,8 +1,8 @@
 package io.mailraft.node.metrics;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.queue.ReplicaHealth;
 import io.mailraft.queue.raft.GroupMetrics;
+import io.mailraft.queue.replica.ReplicaHealth;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.mailraft.node.metrics;
 
 import io.mailraft.delivery.SiteStatus;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.shard.DeliveryCounts;
+import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;

@@ -1,7 +1,7 @@
 package io.mailraft.node.metrics;
 
-import io.mailraft.queue.ReplicaHealth;
 import io.mailraft.queue.raft.GroupMetrics;
+import io.mailraft.queue.replica.ReplicaHealth;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -1,7 +1,7 @@
 package io.mailraft.node.progress;
 
-import io.mailraft.node.auth.ClientConnection;
-import io.mailraft.node.auth.ClientNetwork;
+import io.mailraft.security.auth.ClientConnection;
+import io.mailraft.security.auth.ClientNetwork;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.lang.ref.WeakReference;

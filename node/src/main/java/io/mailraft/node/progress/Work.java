@@ -1,6 +1,6 @@
 package io.mailraft.node.progress;
 
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 
 /**
  * Piece of work for a delivery.

@@ -4,7 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

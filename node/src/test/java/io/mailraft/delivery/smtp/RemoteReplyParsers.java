@@ -1,6 +1,6 @@
 package io.mailraft.delivery.smtp;
 
-import io.mailraft.delivery.SmtpReply;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;

@@ -10,59 +10,59 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpStatusException;
 import io.grpc.StatusRuntimeException;
+import io.mailraft.admin.check.CheckParsers;
+import io.mailraft.admin.http.AdminJsonParsers;
 import io.mailraft.api.BackupReader;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.suppression.InvalidCsvException;
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ConfigException;
-import io.mailraft.delivery.ReplyContext;
-import io.mailraft.delivery.SmtpReply;
-import io.mailraft.delivery.UnsendableContentException;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
 import io.mailraft.delivery.content.BodyScanner;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dns.DnsParsers;
-import io.mailraft.delivery.mime.BodyLimits;
-import io.mailraft.delivery.mime.HeaderEditor;
-import io.mailraft.delivery.mime.HeaderFields;
-import io.mailraft.delivery.mime.SevenBitConverter;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.smtp.RemoteReplyParsers;
 import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.delivery.tls.TlsParsers;
-import io.mailraft.node.auth.CredentialParsers;
-import io.mailraft.node.check.CheckParsers;
-import io.mailraft.node.dkim.DkimParsers;
-import io.mailraft.node.hook.HookException;
-import io.mailraft.node.hook.HookParsers;
-import io.mailraft.node.http.HttpParsers;
-import io.mailraft.node.http.admin.AdminJsonParsers;
-import io.mailraft.node.http.resend.ResendParsers;
-import io.mailraft.node.http.submission.SubmissionParsers;
-import io.mailraft.node.http.v1.BatchParsers;
-import io.mailraft.node.join.JoinParsers;
-import io.mailraft.node.json.JsonInputException;
+import io.mailraft.feedback.notification.NotificationParsers;
+import io.mailraft.feedback.report.ReportParsers;
+import io.mailraft.feedback.webhook.WebhookResponse;
+import io.mailraft.ingress.http.HttpParsers;
+import io.mailraft.ingress.http.resend.ResendParsers;
+import io.mailraft.ingress.http.submission.SubmissionParsers;
+import io.mailraft.ingress.http.v1.BatchParsers;
+import io.mailraft.ingress.smtp.SmtpParsers;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.address.AddressList;
+import io.mailraft.mail.header.MimeParsers;
+import io.mailraft.mail.mime.BodyLimits;
+import io.mailraft.mail.mime.HeaderEditor;
+import io.mailraft.mail.mime.HeaderFields;
+import io.mailraft.mail.mime.SevenBitConverter;
+import io.mailraft.mail.mime.UnsendableContentException;
+import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.mail.smtp.SmtpPath;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.node.log.LogParsers;
-import io.mailraft.node.milter.MilterParsers;
-import io.mailraft.node.mime.AddressList;
-import io.mailraft.node.mime.MimeParsers;
-import io.mailraft.node.mime.SmtpPath;
-import io.mailraft.node.notification.NotificationParsers;
-import io.mailraft.node.report.ReportParsers;
-import io.mailraft.node.rewriting.RewritingParsers;
-import io.mailraft.node.scan.ScannerParsers;
-import io.mailraft.node.script.ScriptException;
-import io.mailraft.node.script.ScriptParsers;
-import io.mailraft.node.smtp.SmtpParsers;
-import io.mailraft.node.srs.SrsParsers;
-import io.mailraft.node.suppression.SuppressionParsers;
-import io.mailraft.node.webhook.WebhookResponse;
-import io.mailraft.queue.CursorParsers;
-import io.mailraft.queue.EventCursor;
-import io.mailraft.queue.MessageId;
+import io.mailraft.policy.hook.HookException;
+import io.mailraft.policy.hook.HookParsers;
+import io.mailraft.policy.milter.MilterParsers;
+import io.mailraft.policy.rewriting.RewritingParsers;
+import io.mailraft.policy.scan.ScannerParsers;
+import io.mailraft.policy.script.ScriptException;
+import io.mailraft.policy.script.ScriptParsers;
+import io.mailraft.policy.srs.SrsParsers;
+import io.mailraft.policy.suppression.SuppressionParsers;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.query.CursorParsers;
+import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.router.EmailAddresses;
+import io.mailraft.security.auth.CredentialParsers;
+import io.mailraft.security.dkim.DkimParsers;
+import io.mailraft.security.join.JoinParsers;
 import io.netty.handler.codec.DecoderException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -256,7 +256,7 @@ final class ForeignParsers {
     return List.of(
         ofBytes("header-section", MimeParsers::headerSection)
             .covers(
-                "HeaderSectionFilter ParsedHeaders node.mime.HeaderFields FromDomain SubjectText")
+                "HeaderSectionFilter ParsedHeaders mail.header.HeaderFields FromDomain SubjectText")
             .example("From: a@example.com\r\nSubject: =?utf-8?q?a?=\r\n\r\n")
             .special(ADDRESS, "From: …\r\n")
             .special(" (:\r\n", "…", "From …\r\n", "Date: …\r\n", "Subject: …\r\n")
@@ -391,7 +391,7 @@ final class ForeignParsers {
             .within(draft("'tags':…"), JSON_VALUES)
             .shapes(draft("'tags':[«{'name':'a'},»{'name':'a'}]")),
         ofBytes("json-batch", BatchParsers::batch)
-            .covers("node.http.v1.BatchReader")
+            .covers("ingress.http.v1.BatchReader")
             .refusesWith(JsonInputException.class)
             .example(json("{'template':{},'messages':[{'data':{}}]}"))
             .special(JSON, "…")
@@ -556,8 +556,7 @@ final class ForeignParsers {
     String nested = "«--b\r\n" + MULTIPART + "»";
     return List.of(
         ofBytes("seven-bit-conversion", ForeignParsers::convert)
-            .covers(
-                "SevenBitConverter delivery.mime.ContentType delivery.mime.HeaderFields HeaderEditor")
+            .covers("SevenBitConverter mail.mime.ContentType mail.mime.HeaderFields HeaderEditor")
             .refusesWith(UnsendableContentException.class)
             .example(MULTIPART + part.replace("…", ""))
             .special(

@@ -20,7 +20,19 @@ import org.junit.jupiter.api.Test;
  */
 class ParserListTest {
   private static final List<String> MODULES =
-      List.of("api-proto", "config", "router", "queue-raft", "delivery", "node");
+      List.of(
+          "api-proto",
+          "config",
+          "router",
+          "mail",
+          "queue-raft",
+          "delivery",
+          "security",
+          "policy",
+          "ingress",
+          "feedback",
+          "admin",
+          "node");
   private static final Pattern NAME = Pattern.compile("(Parser|Decoder|Scanner)$");
   private static final Pattern CODE =
       Pattern.compile(

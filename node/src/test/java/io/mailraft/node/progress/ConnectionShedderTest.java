@@ -3,7 +3,7 @@ package io.mailraft.node.progress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.node.auth.ClientConnection;
+import io.mailraft.security.auth.ClientConnection;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ConfigException;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

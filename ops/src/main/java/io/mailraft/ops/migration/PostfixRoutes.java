@@ -1,6 +1,6 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.AsciiCase;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Service;
 import io.mailraft.ops.migration.PostfixTable.Entry;
 import java.io.IOException;

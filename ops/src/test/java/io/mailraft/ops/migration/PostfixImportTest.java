@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.Rewriting;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.rewriting.Rewriting;
+import io.mailraft.config.zone.ZoneConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,11 +3,11 @@ package io.mailraft.ops.migration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ClusterDocumentYaml;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,5 @@
 /** Tests of the source code: module dependencies, class cycles and conventions. */
 @NullMarked
-package io.mailraft.ops.structure;
+package io.mailraft.system.structure;
 
 import org.jspecify.annotations.NullMarked;

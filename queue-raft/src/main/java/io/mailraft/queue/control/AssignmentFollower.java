@@ -1,9 +1,9 @@
 package io.mailraft.queue.control;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ConfigException;
-import io.mailraft.config.ReceiverActions;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.receiver.ReceiverActions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;

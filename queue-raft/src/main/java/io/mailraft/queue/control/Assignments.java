@@ -1,8 +1,8 @@
 package io.mailraft.queue.control;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ZoneConfig;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -300,7 +300,7 @@ public final class Assignments {
    * evenly. If the limit is smaller than the number of nodes, they take turns, so that no mail
    * waits forever.
    *
-   * @param counter name of the limit, as in {@link io.mailraft.config.Throttle#counter}
+   * @param counter name of the limit, as in {@link io.mailraft.config.receiver.Throttle#counter}
    * @param limit limit for the whole cluster
    */
   int part(String counter, int limit, String node) {

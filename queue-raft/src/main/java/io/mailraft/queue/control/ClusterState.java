@@ -1,6 +1,6 @@
 package io.mailraft.queue.control;
 
-import io.mailraft.queue.raft.MemberList;
+import io.mailraft.queue.raft.member.MemberList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

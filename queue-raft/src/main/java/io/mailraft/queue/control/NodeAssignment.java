@@ -1,7 +1,7 @@
 package io.mailraft.queue.control;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ReceiverActions;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.receiver.ReceiverActions;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntBiFunction;

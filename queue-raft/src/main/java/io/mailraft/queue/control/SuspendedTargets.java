@@ -1,6 +1,6 @@
 package io.mailraft.queue.control;
 
-import io.mailraft.config.SitePattern;
+import io.mailraft.config.value.SitePattern;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import java.util.Collection;
 import java.util.Collections;

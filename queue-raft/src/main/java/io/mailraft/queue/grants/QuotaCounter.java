@@ -1,7 +1,7 @@
 package io.mailraft.queue.grants;
 
-import io.mailraft.config.Quota;
-import io.mailraft.config.Quotas;
+import io.mailraft.config.quota.Quota;
+import io.mailraft.config.quota.Quotas;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Locale;

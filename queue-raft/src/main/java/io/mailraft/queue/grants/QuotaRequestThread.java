@@ -2,8 +2,8 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.GrantQuota;
-import io.mailraft.config.Quota;
-import io.mailraft.config.Quotas;
+import io.mailraft.config.quota.Quota;
+import io.mailraft.config.quota.Quotas;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.mailraft.queue.grants;
 
-import io.mailraft.config.DomainName;
-import io.mailraft.config.Quotas;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.grants.QuotaTable.Row;
 import java.util.List;
 import java.util.Optional;

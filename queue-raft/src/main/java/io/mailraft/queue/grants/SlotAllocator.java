@@ -3,7 +3,7 @@ package io.mailraft.queue.grants;
 import io.mailraft.api.link.SlotRequest;
 import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
-import io.mailraft.config.Throttle;
+import io.mailraft.config.receiver.Throttle;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;

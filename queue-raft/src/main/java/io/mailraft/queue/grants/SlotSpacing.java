@@ -1,8 +1,8 @@
 package io.mailraft.queue.grants;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.Rate;
-import io.mailraft.config.Throttle;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.receiver.Throttle;
+import io.mailraft.config.value.Rate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -19,7 +19,7 @@ import io.mailraft.api.link.RequestQuota;
 import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.link.Rows;
 import io.mailraft.api.log.Record;
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyResult;
 import java.time.Duration;
 import java.util.EnumMap;

@@ -24,7 +24,7 @@ public final class DurableFiles {
   }
 
   /** Syncs a directory, and all files and directories below it. */
-  static void syncTree(Path root) throws IOException {
+  public static void syncTree(Path root) throws IOException {
     Files.walkFileTree(
         root,
         new SimpleFileVisitor<>() {

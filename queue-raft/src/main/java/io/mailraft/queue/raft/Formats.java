@@ -7,7 +7,7 @@ import com.google.protobuf.Message;
 import io.mailraft.api.format.Format;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.config.DocumentKeys;
+import io.mailraft.config.problem.DocumentKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -12,7 +12,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * Marshaller for the Protocol Buffers of this program. The gRPC inside Ratis brings another version
  * of them.
  */
-record ProtobufMarshaller<M extends MessageLite>(Parser<M> parser)
+public record ProtobufMarshaller<M extends MessageLite>(Parser<M> parser)
     implements MethodDescriptor.Marshaller<M> {
   @Override
   public InputStream stream(M message) {

@@ -1,7 +1,8 @@
 package io.mailraft.queue.raft;
 
-import io.mailraft.config.HostPort;
-import io.mailraft.config.PeerCertificateFiles;
+import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.host.RaftHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -3,7 +3,7 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.queue.raft.RaftHost} runs one Ratis server with several groups behind one
+ * {@link io.mailraft.queue.raft.host.RaftHost} runs one Ratis server with several groups behind one
  * port. A group applies its log to a {@link io.mailraft.queue.store.Store} with a state machine,
  * the {@link io.mailraft.queue.raft.ReplicatedState}. Other packages use a group through its {@link
  * io.mailraft.queue.raft.RaftGroupHandle}. They see no types of Ratis, except the server builder
@@ -42,18 +42,19 @@
  *
  * A replica stops if it cannot apply an entry, write its log or replace its database. It then fails
  * all waiting futures, takes no more snapshots, keeps its files and calls {@link
- * io.mailraft.queue.raft.RaftHost#onBroken}. Ratis is prevented from ending the process itself. If
- * leadership is lost, every proposal fails with {@link io.mailraft.queue.raft.NotLeaderException};
- * its record may or may not be applied. The next start repairs what a crash left of a snapshot or
- * of a replaced database ({@code GroupStorage}, {@code ReplicaDatabase}). An incomplete entry at
- * the end of a log is removed, and any other damage is rejected ({@code LogVerifier}).
+ * io.mailraft.queue.raft.host.RaftHost#onBroken}. Ratis is prevented from ending the process
+ * itself. If leadership is lost, every proposal fails with {@link
+ * io.mailraft.queue.raft.NotLeaderException}; its record may or may not be applied. The next start
+ * repairs what a crash left of a snapshot or of a replaced database ({@code GroupStorage}, {@code
+ * ReplicaDatabase}). An incomplete entry at the end of a log is removed, and any other damage is
+ * rejected ({@code LogVerifier}).
  *
  * <h2>Security</h2>
  *
  * The port is bound to the node's own address. Nodes authenticate each other by certificates, or by
  * a shared secret if all of them run on one machine ({@link
- * io.mailraft.queue.raft.PeerAuthentication}). The client and admin services of Ratis are rejected
- * on the port, so nobody can append entries or remove groups from outside.
+ * io.mailraft.queue.raft.auth.PeerAuthentication}). The client and admin services of Ratis are
+ * rejected on the port, so nobody can append entries or remove groups from outside.
  *
  * <h2>Known limits</h2>
  *

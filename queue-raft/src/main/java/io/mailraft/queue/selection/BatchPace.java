@@ -1,6 +1,6 @@
 package io.mailraft.queue.selection;
 
-import io.mailraft.queue.QueueException;
+import io.mailraft.queue.model.QueueException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

@@ -5,19 +5,19 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.config.DomainName;
-import io.mailraft.config.Durations;
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.SitePattern;
-import io.mailraft.queue.ListedDelivery;
-import io.mailraft.queue.MessageId;
-import io.mailraft.queue.MessageOwner;
-import io.mailraft.queue.MessageQuery.State;
-import io.mailraft.queue.ReplyCategories;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.config.value.Durations;
+import io.mailraft.config.value.SitePattern;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
-import io.mailraft.queue.shard.SubjectWords;
 import io.mailraft.queue.shard.TimelineReader;
 import io.mailraft.queue.shard.TimelineReader.Source;
+import io.mailraft.queue.shard.row.SubjectWords;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Collection;
@@ -167,7 +167,7 @@ public final class DeliverySelection {
   }
 
   private static ReplyCategory category(String name) {
-    return ReplyCategories.stored(named(io.mailraft.config.ReplyCategory.class, name));
+    return ReplyCategories.stored(named(io.mailraft.config.receiver.ReplyCategory.class, name));
   }
 
   private static <E extends Enum<E>> E named(Class<E> type, String name) {

@@ -5,7 +5,7 @@ import io.mailraft.api.log.OrderDeliveries;
 import io.mailraft.api.log.OrderKind;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.queue.MessageQuery.State;
+import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import java.util.Arrays;
 import java.util.Locale;

@@ -1,8 +1,8 @@
 package io.mailraft.queue.selection;
 
 import io.mailraft.api.admin.QueueRow;
-import io.mailraft.queue.MessageQuery.State;
-import io.mailraft.queue.ReplyCategories;
+import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.query.MessageQuery.State;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

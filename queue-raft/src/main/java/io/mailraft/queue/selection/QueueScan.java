@@ -2,8 +2,8 @@ package io.mailraft.queue.selection;
 
 import io.mailraft.api.admin.Selection;
 import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.shard.DeliveryId;
 import io.mailraft.queue.shard.OrderedDeliveryReader;
+import io.mailraft.queue.shard.row.DeliveryId;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.mailraft.queue.selection;
 
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.queue.MessageQuery.State;
+import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
-import io.mailraft.queue.shard.StoredTexts;
+import io.mailraft.queue.shard.row.StoredTexts;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;

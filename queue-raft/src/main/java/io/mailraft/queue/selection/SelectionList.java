@@ -1,10 +1,10 @@
 package io.mailraft.queue.selection;
 
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.shard.DeliveryId;
 import io.mailraft.queue.shard.OrderedDeliveryReader;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
+import io.mailraft.queue.shard.row.DeliveryId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

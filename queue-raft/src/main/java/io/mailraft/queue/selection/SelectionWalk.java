@@ -1,11 +1,11 @@
 package io.mailraft.queue.selection;
 
 import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.shard.DeliveryId;
 import io.mailraft.queue.shard.OrderedDeliveryReader;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Page;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import io.mailraft.queue.shard.TimelineReader.Source;
+import io.mailraft.queue.shard.row.DeliveryId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

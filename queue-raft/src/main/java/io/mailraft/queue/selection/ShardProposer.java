@@ -1,7 +1,7 @@
 package io.mailraft.queue.selection;
 
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.QueueException;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.ApplyResult;
 
 /** Access to the logs of the shards. */

@@ -1,11 +1,12 @@
 package io.mailraft.queue.shard;
 
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ReceiverKey;
-import io.mailraft.config.ReceiverResolver;
-import io.mailraft.config.ReceiverSettings;
-import io.mailraft.config.RetrySchedule;
-import io.mailraft.config.ZoneConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.RetrySchedule;
+import io.mailraft.config.zone.ReceiverResolver;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.queue.shard.row.Lane;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

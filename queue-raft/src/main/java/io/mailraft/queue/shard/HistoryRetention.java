@@ -2,6 +2,8 @@ package io.mailraft.queue.shard;
 
 import io.mailraft.api.log.ForgetKeys;
 import io.mailraft.api.log.TrimHistory;
+import io.mailraft.queue.shard.row.EventRow;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
 import java.nio.ByteBuffer;

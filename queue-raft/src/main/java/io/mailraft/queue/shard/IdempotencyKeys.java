@@ -2,7 +2,8 @@ package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.IdempotencyKey;
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
 import java.nio.ByteBuffer;

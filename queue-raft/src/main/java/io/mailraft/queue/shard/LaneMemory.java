@@ -5,6 +5,7 @@ import io.mailraft.api.log.OrderKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
+import io.mailraft.queue.shard.row.Lane;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;

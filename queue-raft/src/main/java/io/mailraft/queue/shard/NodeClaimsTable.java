@@ -1,5 +1,9 @@
 package io.mailraft.queue.shard;
 
+import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.NodeClaims;
+import io.mailraft.queue.shard.claim.Reassignments;
+import io.mailraft.queue.shard.row.Lane;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -7,8 +7,10 @@ import io.mailraft.api.log.NotificationRef;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredNotification;
 import io.mailraft.api.stored.StoredNotifications;
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
 

@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import io.mailraft.queue.shard.row.AgeHistogram;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.StoreClosedException;
 import java.util.Map;

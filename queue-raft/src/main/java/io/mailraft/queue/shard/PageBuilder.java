@@ -1,8 +1,9 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.queue.MessageId;
-import io.mailraft.queue.OwnerFilter;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.store.ReadView;
 import java.util.ArrayList;
 import java.util.List;

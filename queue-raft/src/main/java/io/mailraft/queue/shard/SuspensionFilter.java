@@ -1,10 +1,12 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.log.Envelope;
-import io.mailraft.queue.MessageId;
-import io.mailraft.queue.MessageOwner;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.store.ReadView;
 import java.util.HashMap;
 import java.util.HashSet;

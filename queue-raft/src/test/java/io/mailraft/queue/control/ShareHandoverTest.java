@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.NodeAddresses;
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.PoolSource;
-import io.mailraft.config.Throttles;
-import io.mailraft.config.ZoneConfig;
-import io.mailraft.config.ZonePool;
-import io.mailraft.config.ZoneRouting;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.receiver.Throttles;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZonePool;
+import io.mailraft.config.zone.ZoneRouting;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.HashMap;

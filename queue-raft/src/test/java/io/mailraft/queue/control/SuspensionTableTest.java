@@ -7,7 +7,7 @@ import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.ResumeZone;
 import io.mailraft.api.log.SuspendZone;
-import io.mailraft.config.ClusterDocumentYaml;
+import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;

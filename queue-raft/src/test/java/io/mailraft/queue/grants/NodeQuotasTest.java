@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
-import io.mailraft.config.Quota;
+import io.mailraft.config.quota.Quota;
 import io.mailraft.queue.grants.QuotaCounter.Period;
 import io.mailraft.queue.grants.QuotaCounter.Scope;
 import java.time.Duration;

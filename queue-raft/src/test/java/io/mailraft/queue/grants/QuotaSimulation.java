@@ -3,7 +3,7 @@ package io.mailraft.queue.grants;
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
-import io.mailraft.config.Quota;
+import io.mailraft.config.quota.Quota;
 import io.mailraft.queue.grants.QuotaCounter.Period;
 import io.mailraft.queue.grants.QuotaCounter.Scope;
 import io.mailraft.queue.store.AppliedPosition;

@@ -2,9 +2,9 @@ package io.mailraft.queue.grants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ConfigException;
-import io.mailraft.config.Quotas;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.quota.Quotas;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,7 @@ package io.mailraft.queue.grants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.Rate;
+import io.mailraft.config.value.Rate;
 import io.mailraft.queue.grants.SlotSimulation.Faults;
 import io.mailraft.queue.grants.SlotSimulation.Plant;
 import java.util.List;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.link.SlotRequest;
 import io.mailraft.api.log.GrantSlots;
-import io.mailraft.config.ClusterDocumentSettings;
-import io.mailraft.config.ClusterDocumentYaml;
-import io.mailraft.config.ConfigException;
-import io.mailraft.config.Throttle;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.receiver.Throttle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -24,7 +24,7 @@ import io.mailraft.api.link.SitesAnswer;
 import io.mailraft.api.link.SitesQuestion;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.Record;
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.NotLeaderException;

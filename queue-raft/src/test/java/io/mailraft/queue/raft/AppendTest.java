@@ -2,7 +2,7 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.queue.raft.ratis.RaftPortFilter;
+import io.mailraft.queue.raft.auth.RaftPortFilter;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;

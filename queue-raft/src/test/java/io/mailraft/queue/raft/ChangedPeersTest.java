@@ -3,7 +3,7 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

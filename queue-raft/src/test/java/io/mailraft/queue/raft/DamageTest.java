@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.queue.raft.ratis.LogSegmentReader;
+import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.store.CorruptStoreException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -135,7 +135,7 @@ public final class LedgerStateMachine implements ReplicatedState {
   }
 
   /** Returns a digest of all rows. */
-  static int digest(ReadView view) {
+  public static int digest(ReadView view) {
     int[] digest = {1};
     for (Table table : List.of(LINES, BODIES, COUNT)) {
       view.scan(
@@ -150,7 +150,7 @@ public final class LedgerStateMachine implements ReplicatedState {
     return digest[0];
   }
 
-  static byte[] key(long number) {
+  public static byte[] key(long number) {
     return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
   }
 

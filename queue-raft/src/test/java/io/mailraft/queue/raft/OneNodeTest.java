@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Record;
+import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.store.AppliedPosition;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -8,6 +8,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.peer.ReplicaChecksums;
 import io.mailraft.queue.raft.ratis.LogSegmentReader;
+import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardSettings;
 import io.mailraft.queue.store.AppliedPosition;

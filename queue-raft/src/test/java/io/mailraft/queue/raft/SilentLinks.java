@@ -1,6 +1,6 @@
 package io.mailraft.queue.raft;
 
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

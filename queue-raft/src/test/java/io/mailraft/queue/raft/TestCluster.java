@@ -4,9 +4,12 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.Checksum;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
-import io.mailraft.config.HostPort;
-import io.mailraft.config.PeerCertificateFiles;
+import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.StorageMembership;
+import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +34,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /** Cluster of nodes with one group each, in this process, with real logs, databases and sockets. */
 public final class TestCluster implements AutoCloseable {
-  static final String GROUP = "shard-0";
+  public static final String GROUP = "shard-0";
 
   private final Path directory;
   private final String name;
@@ -63,7 +66,8 @@ public final class TestCluster implements AutoCloseable {
     return of(directory, nodes, 1L << 40);
   }
 
-  static TestCluster of(Path directory, int nodes, long snapshotLogBytes) throws IOException {
+  public static TestCluster of(Path directory, int nodes, long snapshotLogBytes)
+      throws IOException {
     return new TestCluster(
         directory, nameIn(directory), freePeers(nodes), snapshotLogBytes, _ -> Optional.empty());
   }
@@ -168,7 +172,7 @@ public final class TestCluster implements AutoCloseable {
     return List.copyOf(running.keySet());
   }
 
-  RaftHost host(String node) {
+  public RaftHost host(String node) {
     RaftHost host = running.get(node);
     if (host == null) {
       throw new IllegalStateException(node + " is not running");
@@ -239,7 +243,7 @@ public final class TestCluster implements AutoCloseable {
     return Record.newBuilder().setChecksum(Checksum.newBuilder().setToken(token)).build();
   }
 
-  static Record chunk(int number, byte[] body) {
+  public static Record chunk(int number, byte[] body) {
     return Record.newBuilder()
         .setStoreChunk(StoreChunk.newBuilder().setNumber(number).setBody(ByteString.copyFrom(body)))
         .build();

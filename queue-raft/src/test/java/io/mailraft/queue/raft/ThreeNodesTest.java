@@ -3,7 +3,7 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.store.AppliedPosition;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,8 +2,10 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.testkit.FreePorts;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

@@ -2,6 +2,8 @@ package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
 import org.junit.jupiter.api.Test;

@@ -5,15 +5,15 @@ import io.mailraft.queue.store.Table;
 import java.util.Optional;
 
 /** View that counts the rows that are read. */
-final class CountingView implements ReadView {
+public final class CountingView implements ReadView {
   private final ReadView to;
   private long rows;
 
-  CountingView(ReadView to) {
+  public CountingView(ReadView to) {
     this.to = to;
   }
 
-  long rows() {
+  public long rows() {
     return rows;
   }
 

@@ -6,6 +6,7 @@ import io.mailraft.queue.raft.AppliedIndex;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.GroupMembers;
 import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;

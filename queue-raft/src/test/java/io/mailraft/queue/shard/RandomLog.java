@@ -34,7 +34,7 @@ import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
-import io.mailraft.queue.MessageId;
+import io.mailraft.queue.model.MessageId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

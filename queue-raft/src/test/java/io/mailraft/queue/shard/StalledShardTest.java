@@ -9,6 +9,8 @@ import io.mailraft.api.log.Record;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.raft.NotLeaderException;
+import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.MemoryStore;
 import java.time.Duration;

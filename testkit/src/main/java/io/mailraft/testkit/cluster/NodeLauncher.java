@@ -87,18 +87,15 @@ public interface NodeLauncher {
   }
 
   /**
-   * Returns the class path of this JVM without the module ops, which nodes do not need, and without
-   * test classes, whose log configuration must not apply to nodes.
+   * Returns the class path of this JVM without the module of the tests, whose log configuration
+   * must not apply to nodes.
    */
   private static List<Path> classesOfNodes() {
     return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
         .filter(entry -> !entry.isEmpty())
         .map(Path::of)
-        .filter(entry -> !entry.endsWith("test-classes") && !isOpsModule(entry))
+        .filter(entry -> !entry.endsWith("test-classes"))
+        .filter(entry -> !entry.endsWith("system-tests/target/classes"))
         .toList();
-  }
-
-  private static boolean isOpsModule(Path entry) {
-    return Files.isDirectory(entry) && Files.exists(entry.resolve("io/mailraft/ops/Main.class"));
   }
 }

@@ -22,7 +22,7 @@ public enum SeededBug {
    * applied.
    */
   ACK_BEFORE_COMMIT(
-      "io.mailraft.queue.raft.Proposer",
+      "io.mailraft.queue.raft.group.Proposer",
       Edit.before("propose", ReturnInstruction.class::isInstance, Code::completeAtOnce)),
   /** The claims of a node with an expired lease do not return to the queue. */
   LOSE_CLAIM(
@@ -41,18 +41,20 @@ public enum SeededBug {
       Edit.atStart("checkLeader", code -> code.iconst_1().ireturn())),
   /** A node accepts any storage of another node as the known one, even an empty one. */
   KNOW_ANY_STORAGE(
-      "io.mailraft.queue.raft.StorageMembership",
+      "io.mailraft.queue.raft.member.StorageMembership",
       Edit.atStart("register", code -> code.iconst_1().ireturn())),
   /** Writes through a file channel, such as those of the Raft log, are not synced to disk. */
   NO_FSYNC("sun.nio.ch.FileChannelImpl", Edit.atStart("force", CodeBuilder::return_)),
   /** A node treats its lease as valid forever. */
   IGNORE_LEASE(
-      "io.mailraft.queue.NodeLease", Edit.atStart("alive", code -> code.iconst_1().ireturn())),
+      "io.mailraft.queue.claim.NodeLease",
+      Edit.atStart("alive", code -> code.iconst_1().ireturn())),
   /** The outcome of about every thirtieth successful delivery is not reported. */
-  DROP_OUTCOME("io.mailraft.queue.OutcomeReporter", Edit.atStart("report", Code::dropDelivered)),
+  DROP_OUTCOME(
+      "io.mailraft.queue.claim.OutcomeReporter", Edit.atStart("report", Code::dropDelivered)),
   /** One byte of the content is changed in about every eighth chunk. */
   CORRUPT_BODY(
-      "io.mailraft.queue.MessageContent",
+      "io.mailraft.queue.replica.MessageContent",
       Edit.before("next", ReturnInstruction.class::isInstance, Code::changeByte)),
   /** Deferred deliveries never become due. */
   LOSE_DEFERRED(
@@ -66,11 +68,11 @@ public enum SeededBug {
           Code::useLocalClock)),
   /** Every attempt leaves two files open. */
   LEAK_FILES(
-      "io.mailraft.node.QueueDeliveryAdapter",
+      "io.mailraft.node.adapter.QueueDeliveryAdapter",
       Edit.atStart("open", code -> Code.callAgent(code, "leakFiles"))),
   /** A node exits after 150 attempts. */
   END_BY_ITSELF(
-      "io.mailraft.node.QueueDeliveryAdapter",
+      "io.mailraft.node.adapter.QueueDeliveryAdapter",
       Edit.atStart("open", code -> Code.callAgent(code, "exitAfterAttempts")));
 
   /** A change to all methods with this name. */

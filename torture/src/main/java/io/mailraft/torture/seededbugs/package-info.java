@@ -3,8 +3,8 @@
  *
  * <p>{@link io.mailraft.torture.seededbugs.SeededBugAgent} is a Java agent that changes a method of
  * a node when its class is loaded. The product contains no code for it, and the agent is loaded
- * only by a JVM option. {@link io.mailraft.torture.BugScenario} has the plan that exposes each bug
- * and the check that must find it.
+ * only by a JVM option. {@link io.mailraft.torture.plan.BugScenario} has the plan that exposes each
+ * bug and the check that must find it.
  *
  * <p>A node ends with 99 if a bug no longer fits the code, and with 98 if the bug {@code
  * end-by-itself} takes effect.

@@ -8,7 +8,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 /** Log appenders of the groups that this server leads, or has led last. */
 public final class LogAppenders {
   /** Key of this object in the parameters of the server, for the transport. */
-  static final String PARAMETER = "mailraft.appenders";
+  public static final String PARAMETER = "mailraft.appenders";
 
   private final Map<RaftGroupId, Map<RaftPeerId, PromptCommitAppender>> byGroup =
       new ConcurrentHashMap<>();

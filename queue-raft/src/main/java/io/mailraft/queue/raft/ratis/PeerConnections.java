@@ -1,8 +1,8 @@
 package io.mailraft.queue.raft.ratis;
 
-import io.mailraft.config.HostPort;
-import io.mailraft.queue.raft.CurrentMembers;
-import io.mailraft.queue.raft.Member;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.Member;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.reflect.Field;

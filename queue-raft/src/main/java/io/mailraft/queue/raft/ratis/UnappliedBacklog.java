@@ -1,7 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
 import io.mailraft.queue.raft.AppliedIndex;
-import io.mailraft.queue.raft.RatisProperties;
 import io.mailraft.queue.store.AppliedPosition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +99,7 @@ public final class UnappliedBacklog {
   }
 
   /** Waits until there is room for the entries of a request, and adds their size. */
-  void awaitRoom(AppendEntriesRequestProto append) throws InterruptedException {
+  public void awaitRoom(AppendEntriesRequestProto append) throws InterruptedException {
     int entries = append.getEntriesCount();
     if (entries == 0) {
       return;

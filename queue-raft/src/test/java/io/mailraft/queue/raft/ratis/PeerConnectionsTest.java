@@ -2,10 +2,10 @@ package io.mailraft.queue.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.HostPort;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.SilentLinks;
-import io.mailraft.queue.raft.StorageMembership;
 import io.mailraft.queue.raft.TestCluster;
+import io.mailraft.queue.raft.member.StorageMembership;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -1,0 +1,210 @@
+package io.mailraft.admin;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.mailraft.admin.audit.AuditLog;
+import io.mailraft.admin.call.Caller;
+import io.mailraft.admin.call.ErrorStatus;
+import io.mailraft.admin.call.Redaction;
+import io.mailraft.api.admin.Access;
+import io.mailraft.api.admin.AccessProto;
+import io.mailraft.api.admin.Role;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Interceptor of all calls to one service. Checks the option {@code access} of the method, sets the
+ * author of a change to the account of the caller, and adds changes to the audit log.
+ */
+final class AccessInterceptor implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(AccessInterceptor.class);
+
+  /** Field of requests that names who makes a change. */
+  private static final String AUTHOR = "author";
+
+  private final Map<String, Access> access;
+  private final Identification callers;
+  private final AuditLog audit;
+
+  /** Identifies callers. */
+  @FunctionalInterface
+  interface Identification {
+    /**
+     * Returns the caller of a method.
+     *
+     * @throws StatusRuntimeException if it is unknown
+     */
+    Caller identify(ServiceRequestContext context, Metadata headers);
+  }
+
+  /**
+   * @throws IllegalArgumentException if a method of the service does not have the option {@code
+   *     access}
+   */
+  AccessInterceptor(ServiceDescriptor service, Identification callers, AuditLog audit) {
+    this.access = access(service);
+    this.callers = callers;
+    this.audit = audit;
+  }
+
+  /** Returns the option {@code access} of each method, by its full name. */
+  static Map<String, Access> access(ServiceDescriptor service) {
+    return service.getMethods().stream()
+        .collect(
+            Collectors.toUnmodifiableMap(
+                MethodDescriptor::getFullMethodName, AccessInterceptor::access));
+  }
+
+  private static Access access(MethodDescriptor<?, ?> method) {
+    Access access =
+        method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier proto
+            ? proto.getMethodDescriptor().getOptions().getExtension(AccessProto.access)
+            : Access.getDefaultInstance();
+    if (access.getRole() == Role.ROLE_UNSPECIFIED || access.getRole() == Role.UNRECOGNIZED) {
+      throw new IllegalArgumentException(
+          method.getFullMethodName() + " has no option \"access\"; see access.proto");
+    }
+    return access;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+    Access needed =
+        Objects.requireNonNull(access.get(method.getFullMethodName()), method.getFullMethodName());
+    Caller caller;
+    try {
+      caller = callers.identify(ServiceRequestContext.current(), headers);
+      if (!caller.mayCall(needed.getRole())) {
+        throw Status.PERMISSION_DENIED
+            .withDescription(
+                "account %s does not have the role %s, which %s requires"
+                    .formatted(
+                        caller.name(),
+                        needed.getRole().name().toLowerCase(Locale.ROOT),
+                        method.getBareMethodName()))
+            .asRuntimeException();
+      }
+    } catch (StatusRuntimeException e) {
+      call.close(e.getStatus(), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+    AuditedCall<Q, R> audited = new AuditedCall<>(call, caller, needed.getAudited());
+    return Contexts.interceptCall(
+        Context.current().withValue(Caller.KEY, caller),
+        audited,
+        headers,
+        (started, metadata) -> audited.listener(next.startCall(started, metadata)));
+  }
+
+  /** Call of a method. */
+  private final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final Caller caller;
+    private final boolean isAudited;
+
+    /** The request without secrets, until it is in the audit log. */
+    private Optional<Message> change = Optional.empty();
+
+    private Optional<Message> response = Optional.empty();
+
+    AuditedCall(ServerCall<Q, R> call, Caller caller, boolean isAudited) {
+      super(call);
+      this.caller = caller;
+      this.isAudited = isAudited;
+    }
+
+    ServerCall.Listener<Q> listener(ServerCall.Listener<Q> service) {
+      return new SimpleForwardingServerCallListener<>(service) {
+        @Override
+        public void onMessage(Q request) {
+          Q authored = withAuthor(request, caller);
+          if (isAudited) {
+            change = Optional.of(Redaction.redact((Message) authored));
+          }
+          super.onMessage(authored);
+        }
+
+        @Override
+        public void onHalfClose() {
+          try {
+            super.onHalfClose();
+          } catch (RuntimeException e) {
+            close(ErrorStatus.of(e), new Metadata());
+          }
+        }
+      };
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      if (isAudited) {
+        response = Optional.of((Message) message);
+      }
+      super.sendMessage(message);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      Optional<Message> request = change;
+      change = Optional.empty();
+      request.ifPresent(done -> addToAuditLog(done, status));
+      super.close(status, trailers);
+    }
+
+    private void addToAuditLog(Message request, Status status) {
+      Optional<String> error =
+          status.isOk()
+              ? Optional.empty()
+              : Optional.of(
+                  Optional.ofNullable(status.getDescription()).orElse(status.getCode().name()));
+      String method = String.valueOf(getMethodDescriptor().getBareMethodName());
+      Instant time = Instant.now(); // Wall clock: the log shows people when a change was made.
+      try {
+        audit.add(
+            new AuditLog.Entry(
+                time, caller, method, request, response.map(Redaction::redact), error));
+      } catch (RuntimeException e) {
+        // The change is made already, so its client gets the result.
+        LOG.error(
+            "audit log entry lost account=\"{}\" method={} request=\"{}\"",
+            caller.name(),
+            method,
+            request,
+            e);
+      }
+    }
+  }
+
+  /** Returns the request with the account of the caller as author, if it has one. */
+  @SuppressWarnings("unchecked") // A builder builds messages of the type that it was created from.
+  private static <Q> Q withAuthor(Q request, Caller caller) {
+    if (caller.adminPort() || !(request instanceof Message message)) {
+      return request;
+    }
+    FieldDescriptor author = message.getDescriptorForType().findFieldByName(AUTHOR);
+    return author == null
+        ? request
+        : (Q) message.toBuilder().setField(author, caller.name()).build();
+  }
+}

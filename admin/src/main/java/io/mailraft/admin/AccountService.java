@@ -1,0 +1,221 @@
+package io.mailraft.admin;
+
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.audit.AuditEntries;
+import io.mailraft.admin.call.Caller;
+import io.mailraft.admin.call.ErrorStatus;
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AccountsGrpc;
+import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.api.admin.CreateLoginRequest;
+import io.mailraft.api.admin.CreateLoginResponse;
+import io.mailraft.api.admin.EndSessionsRequest;
+import io.mailraft.api.admin.EndSessionsResponse;
+import io.mailraft.api.admin.GetAccountRequest;
+import io.mailraft.api.admin.ImportAccountsRequest;
+import io.mailraft.api.admin.ImportAccountsResponse;
+import io.mailraft.api.admin.ListAccountsRequest;
+import io.mailraft.api.admin.ListAccountsResponse;
+import io.mailraft.api.admin.ListAuditEntriesRequest;
+import io.mailraft.api.admin.ListAuditEntriesResponse;
+import io.mailraft.api.admin.RemoveAccountRequest;
+import io.mailraft.api.admin.RemoveAccountResponse;
+import io.mailraft.api.admin.RemoveKeyRequest;
+import io.mailraft.api.admin.RemoveKeyResponse;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SetAccountRequest;
+import io.mailraft.api.admin.WhoAmIRequest;
+import io.mailraft.api.admin.WhoAmIResponse;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.security.account.AccountStore;
+import io.mailraft.security.account.GeneratedCredentials;
+import io.mailraft.security.auth.ConsoleSessions;
+
+/** gRPC service for accounts, API keys, logins to the web console and the audit log. */
+public final class AccountService extends AccountsGrpc.AccountsImplBase {
+  private static final int USERS_FILE_CHARS_MAX = 4 << 20;
+  private static final int AUDIT_ENTRIES_DEFAULT = 100;
+  private static final int AUDIT_ENTRIES_MAX = 1000;
+
+  private final AccountStore accounts;
+  private final ConsoleSessions sessions;
+  private final AuditEntries audit;
+  private final MailraftConfig config;
+
+  /**
+   * @param config settings of this node, for the addresses of its listeners
+   */
+  public AccountService(
+      AccountStore accounts, ConsoleSessions sessions, AuditEntries audit, MailraftConfig config) {
+    this.accounts = accounts;
+    this.sessions = sessions;
+    this.audit = audit;
+    this.config = config;
+  }
+
+  @Override
+  public void listAccounts(
+      ListAccountsRequest request, StreamObserver<ListAccountsResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          AccountStore.Page page = accounts.list(request.getAfter());
+          return ListAccountsResponse.newBuilder()
+              .addAllAccounts(page.accounts())
+              .setMore(page.more())
+              .build();
+        });
+  }
+
+  @Override
+  public void getAccount(GetAccountRequest request, StreamObserver<AccountInfo> observer) {
+    ErrorStatus.respond(observer, () -> accounts.get(request.getName()));
+  }
+
+  @Override
+  public void setAccount(SetAccountRequest request, StreamObserver<AccountInfo> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> accounts.set(request.getAccount(), request.getPassword(), request.getCreate()));
+  }
+
+  @Override
+  public void removeAccount(
+      RemoveAccountRequest request, StreamObserver<RemoveAccountResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          accounts.remove(request.getName());
+          return RemoveAccountResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void addKey(AddKeyRequest request, StreamObserver<AddKeyResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          AddKeyResponse added = accounts.addKey(request);
+          AccountInfo account = accounts.get(request.getAccount());
+          return added.toBuilder()
+              .setUsage(GeneratedCredentials.ofKey(account, added, config).text())
+              .build();
+        });
+  }
+
+  @Override
+  public void removeKey(RemoveKeyRequest request, StreamObserver<RemoveKeyResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          accounts.removeKey(request.getAccount(), request.getId());
+          return RemoveKeyResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void importAccounts(
+      ImportAccountsRequest request, StreamObserver<ImportAccountsResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          if (request.getUsersFile().length() > USERS_FILE_CHARS_MAX) {
+            throw new IllegalArgumentException(
+                "the users file is larger than 4 MiB; split it into several files");
+          }
+          AccountStore.Imported imported = accounts.importFile(request.getUsersFile());
+          return ImportAccountsResponse.newBuilder()
+              .setAdded(imported.added())
+              .addAllExisting(imported.existing())
+              .build();
+        });
+  }
+
+  @Override
+  public void createLogin(
+      CreateLoginRequest request, StreamObserver<CreateLoginResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          Caller caller = Caller.current();
+          // Without a name, an account gets a session of its own. Its changes must not appear as
+          // those of an operator.
+          String account =
+              request.getAccount().isEmpty() && !caller.adminPort()
+                  ? caller.name()
+                  : request.getAccount();
+          ConsoleSessions.Token token =
+              account.isEmpty()
+                  ? sessions.createOperatorLogin(caller.name())
+                  : sessions.createLogin(account);
+          return CreateLoginResponse.newBuilder()
+              .setUrl(GeneratedCredentials.url(config) + "/#login=" + token.text())
+              .setUntilMillis(token.untilMillis())
+              .build();
+        });
+  }
+
+  @Override
+  public void endSessions(
+      EndSessionsRequest request, StreamObserver<EndSessionsResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          String account = request.getAccount();
+          if (request.getAll() && !account.isEmpty()) {
+            throw new IllegalArgumentException(
+                "both the account " + account + " and all sessions are given; choose one");
+          }
+          ConsoleSessions.Ended ended =
+              sessions.endAll(
+                  session ->
+                      request.getAll()
+                          || (session.getOperator()
+                              ? account.isEmpty()
+                              : AsciiCase.equal(session.getAccount(), account)));
+          return EndSessionsResponse.newBuilder()
+              .setSessions(ended.sessions())
+              .setLogins(ended.logins())
+              .build();
+        });
+  }
+
+  @Override
+  public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () ->
+            WhoAmIResponse.newBuilder()
+                .setName(Caller.current().name())
+                .addAllRoles(Caller.current().roles().stream().sorted().toList())
+                .setSessionUntilMillis(
+                    ConsoleSessions.Session.of(ServiceRequestContext.current())
+                        .map(ConsoleSessions.Session::untilMillis)
+                        .orElse(0L))
+                .build());
+  }
+
+  @Override
+  public void listAuditEntries(
+      ListAuditEntriesRequest request, StreamObserver<ListAuditEntriesResponse> observer) {
+    ErrorStatus.respond(
+        observer,
+        () -> {
+          int limit = request.getLimit() == 0 ? AUDIT_ENTRIES_DEFAULT : request.getLimit();
+          AuditEntries.Page page =
+              audit.list(
+                  request.getBefore(),
+                  Math.clamp(limit, 1, AUDIT_ENTRIES_MAX),
+                  request.getAccount(),
+                  request.getText(),
+                  Caller.current().mayCall(Role.ADMIN));
+          return ListAuditEntriesResponse.newBuilder()
+              .addAllEntries(page.entries())
+              .setMore(page.more())
+              .build();
+        });
+  }
+}

@@ -1,0 +1,306 @@
+package io.mailraft.admin;
+
+import static io.mailraft.admin.call.ErrorStatus.error;
+import static io.mailraft.admin.call.ErrorStatus.respond;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.mailraft.api.BackupEncoder;
+import io.mailraft.api.admin.BackupPart;
+import io.mailraft.api.admin.BackupsGrpc;
+import io.mailraft.api.admin.BeginRestoreRequest;
+import io.mailraft.api.admin.BeginRestoreResponse;
+import io.mailraft.api.admin.CreateBackupRequest;
+import io.mailraft.api.admin.RestoreRecordsRequest;
+import io.mailraft.api.admin.RestoreRecordsResponse;
+import io.mailraft.api.backup.BackupEnd;
+import io.mailraft.api.backup.BackupHeader;
+import io.mailraft.api.backup.BackupRecord;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.api.log.Record;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.recovery.BackupWriter;
+import io.mailraft.queue.store.StoreException;
+import io.mailraft.security.secrets.SealedEntries;
+import io.mailraft.security.secrets.SecretsKey;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** gRPC service for backups. Each backup has a virtual thread. */
+public final class BackupService extends BackupsGrpc.BackupsImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
+  private static final int BACKUPS_MAX = 2;
+  private static final int PART_BYTES = 256 << 10;
+  private static final int READY_CHECK_MILLIS = 1000;
+
+  /** A waiting backup keeps deleted mail on the disk. */
+  private static final Duration STALL_MAX = Duration.ofMinutes(5);
+
+  private final MailraftConfig config;
+  private final Queue queue;
+  private final SecretsKey key;
+  private final InstantSource clock;
+  private final String version;
+  private final Semaphore backups = new Semaphore(BACKUPS_MAX);
+
+  /**
+   * @param version version of this node
+   */
+  public BackupService(
+      MailraftConfig config, Queue queue, SecretsKey key, InstantSource clock, String version) {
+    this.config = config;
+    this.queue = queue;
+    this.key = key;
+    this.clock = clock;
+    this.version = version;
+  }
+
+  @Override
+  public void createBackup(CreateBackupRequest request, StreamObserver<BackupPart> observer) {
+    OrderRpcs.checkAuthor(request.getAuthor());
+    if (queue.restorer().restore().filter(restore -> !restore.getComplete()).isPresent()) {
+      throw error(
+          Status.FAILED_PRECONDITION, "the restore of this cluster is incomplete; repeat it first");
+    }
+    queue
+        .missingData()
+        .ifPresent(
+            reason -> {
+              throw error(Status.FAILED_PRECONDITION, reason + "; use another node with --server");
+            });
+    if (!backups.tryAcquire()) {
+      throw error(
+          Status.RESOURCE_EXHAUSTED, "this node writes " + BACKUPS_MAX + " backups already");
+    }
+    ServerCallStreamObserver<BackupPart> call = (ServerCallStreamObserver<BackupPart>) observer;
+    Semaphore ready = new Semaphore(0);
+    call.setOnReadyHandler(ready::release);
+    call.setOnCancelHandler(ready::release);
+    Thread.ofVirtual()
+        .name("backup")
+        .start(
+            () -> {
+              try {
+                write(request.getQueue(), call, ready);
+              } catch (CancelledException _) {
+                LOG.info("backup cancelled by its client");
+              } catch (IOException | StoreException e) {
+                LOG.warn("backup failed", e);
+                call.onError(
+                    error(Status.UNAVAILABLE, "the backup failed; repeat it: " + e.getMessage()));
+              } catch (RuntimeException e) {
+                LOG.error("backup failed", e);
+                call.onError(
+                    error(
+                        Status.INTERNAL,
+                        "internal error; see the log of node " + config.node().id()));
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              } finally {
+                backups.release();
+              }
+            });
+  }
+
+  /** The client does not want the rest of the backup. */
+  private static final class CancelledException extends IOException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private void write(boolean withQueue, ServerCallStreamObserver<BackupPart> call, Semaphore ready)
+      throws IOException, InterruptedException {
+    String id = UUID.randomUUID().toString();
+    LOG.info("backup begins id={}", id);
+    BackupEncoder encoder = new BackupEncoder();
+    String authenticating = key.fingerprint();
+    Set<String> secretsKeys = new TreeSet<>();
+    BackupEnd end =
+        queue
+            .backup()
+            .write(
+                withQueue,
+                new BackupWriter.Output() {
+                  @Override
+                  public void begin() {
+                    encoder.add(
+                        BackupRecord.newBuilder()
+                            .setHeader(header(id, withQueue, authenticating))
+                            .build());
+                  }
+
+                  @Override
+                  public void add(Record record) throws IOException, InterruptedException {
+                    for (EntryChange entry : record.getWriteEntries().getChangesList()) {
+                      SealedEntries.keyOf(entry.getNamespace(), entry.getValue())
+                          .ifPresent(secretsKeys::add);
+                    }
+                    encoder.add(BackupRecord.newBuilder().setChange(record).build());
+                    if (encoder.size() >= PART_BYTES) {
+                      send(encoder, call, ready);
+                    }
+                  }
+                });
+    encoder.end(
+        end.toBuilder().addAllSecretsKeys(secretsKeys).build(),
+        hashed -> ByteString.copyFrom(mac(authenticating, hashed).orElseThrow()));
+    send(encoder, call, ready);
+    call.onCompleted();
+    LOG.info(
+        "backup complete id={} documents={} entries={} messages={} deliveries={}",
+        id,
+        end.getDocuments(),
+        end.getEntries(),
+        end.getMessages(),
+        end.getDeliveries());
+  }
+
+  private BackupHeader header(String id, boolean withQueue, String secretsKey) {
+    return BackupHeader.newBuilder()
+        .setId(id)
+        .setCluster(config.cluster().name())
+        .setNode(config.node().id())
+        .setVersion(version)
+        .setLevel(queue.formatLevel())
+        .setCreatedMillis(clock.millis())
+        .setQueue(withQueue)
+        .setShards(queue.members().shards())
+        .setSecretsKey(secretsKey)
+        .setSecretsKeyFile(key.file().toAbsolutePath().toString())
+        .build();
+  }
+
+  /**
+   * Returns the authentication code of a backup; empty if this node lacks the key.
+   *
+   * @param end has the hash of all other records
+   */
+  private Optional<byte[]> mac(String fingerprint, BackupEnd end) {
+    return key.mac(
+        fingerprint, "mailraft backup", end.toBuilder().clearMac().build().toByteArray());
+  }
+
+  private static void send(
+      BackupEncoder encoder, ServerCallStreamObserver<BackupPart> call, Semaphore ready)
+      throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    while (!call.isReady() && !call.isCancelled()) {
+      if (System.nanoTime() - start > STALL_MAX.toNanos()) {
+        throw new IOException("the client has not read for " + STALL_MAX.toMinutes() + " minutes");
+      }
+      var _ = ready.tryAcquire(READY_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+    if (call.isCancelled()) {
+      throw new CancelledException();
+    }
+    call.onNext(BackupPart.newBuilder().setContent(encoder.take()).build());
+  }
+
+  @Override
+  public void beginRestore(
+      BeginRestoreRequest request, StreamObserver<BeginRestoreResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          OrderRpcs.checkAuthor(request.getAuthor());
+          BackupHeader header = record(request.getHeader()).getHeader();
+          if (header.getId().isEmpty() || !header.getId().equals(request.getBackup())) {
+            throw new IllegalArgumentException(
+                "the header is not that of backup " + request.getBackup());
+          }
+          checkKeys(request, header, record(request.getEnd()).getEnd());
+          queue.restorer().begin(header, request.getWithoutSecrets());
+          LOG.info("restore begins backup={}", header.getId());
+          return BeginRestoreResponse.getDefaultInstance();
+        });
+  }
+
+  /** Checks that a backup is authentic, and that this node can read its secrets. */
+  private void checkKeys(BeginRestoreRequest request, BackupHeader header, BackupEnd end) {
+    Optional<byte[]> mac = mac(header.getSecretsKey(), end);
+    if (mac.isPresent() && !MessageDigest.isEqual(mac.get(), end.getMac().toByteArray())) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          "the backup is not authentic: it was changed after it was written; use another one");
+    }
+    if (mac.isEmpty() && !request.getUnverified()) {
+      throw missingKey(
+          "the check that nobody has changed the backup needs",
+          header.getSecretsKey(),
+          header,
+          "--unverified and --without-secrets");
+    }
+    for (String needed : end.getSecretsKeysList()) {
+      if (!request.getWithoutSecrets() && !key.fingerprints().contains(needed)) {
+        throw missingKey(
+            "the secrets and DKIM keys in the backup need", needed, header, "--without-secrets");
+      }
+    }
+    if (mac.isPresent()
+        && !header.getSecretsKey().equals(key.fingerprint())
+        && !request.getOldKey()) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          ("the backup is authenticated with the key %s, which was replaced since, and anyone with"
+                  + " this key can forge such a file. If the file is from before the rotation and was kept safe,"
+                  + " restore with --old-key")
+              .formatted(header.getSecretsKey()));
+    }
+  }
+
+  private StatusRuntimeException missingKey(
+      String need, String fingerprint, BackupHeader header, String options) {
+    return error(
+        Status.FAILED_PRECONDITION,
+        ("%s the key %s, but this node has the key %s. Stop the node, replace %s by the file %s of node"
+                + " %s, and start the node. If this file is lost, restore with %s")
+            .formatted(
+                need,
+                fingerprint,
+                key.fingerprint(),
+                key.file().toAbsolutePath(),
+                header.getSecretsKeyFile(),
+                header.getNode(),
+                options));
+  }
+
+  private static BackupRecord record(ByteString bytes) {
+    try {
+      return BackupRecord.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("not a record of a backup", e);
+    }
+  }
+
+  @Override
+  public void restoreRecords(
+      RestoreRecordsRequest request, StreamObserver<RestoreRecordsResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          List<BackupRecord> records = new ArrayList<>(request.getRecordsCount());
+          request.getRecordsList().forEach(bytes -> records.add(record(bytes)));
+          boolean complete = queue.restorer().apply(request.getBackup(), records);
+          if (complete) {
+            LOG.info("restore complete backup={}", request.getBackup());
+          }
+          return RestoreRecordsResponse.newBuilder().setComplete(complete).build();
+        });
+  }
+}

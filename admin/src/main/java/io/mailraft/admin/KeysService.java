@@ -1,0 +1,216 @@
+package io.mailraft.admin;
+
+import static io.mailraft.admin.call.ErrorStatus.error;
+import static io.mailraft.admin.call.ErrorStatus.respond;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.mailraft.api.admin.AddDkimKeyRequest;
+import io.mailraft.api.admin.DkimKeyInfo;
+import io.mailraft.api.admin.KeysGrpc;
+import io.mailraft.api.admin.ListDkimKeysRequest;
+import io.mailraft.api.admin.ListDkimKeysResponse;
+import io.mailraft.api.admin.ListSecretsRequest;
+import io.mailraft.api.admin.ListSecretsResponse;
+import io.mailraft.api.admin.RemoveDkimKeyRequest;
+import io.mailraft.api.admin.RemoveSecretRequest;
+import io.mailraft.api.admin.RemoveSecretResponse;
+import io.mailraft.api.admin.RotateDkimKeysRequest;
+import io.mailraft.api.admin.SecretInfo;
+import io.mailraft.api.admin.SetSecretRequest;
+import io.mailraft.api.admin.SetSecretResponse;
+import io.mailraft.api.secrets.DkimKeyState;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.security.dkim.DkimKey;
+import io.mailraft.security.dkim.DkimKeys;
+import io.mailraft.security.secrets.SecretStore;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** gRPC service for secrets and DKIM keys. Never returns or logs them. */
+public final class KeysService extends KeysGrpc.KeysImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(KeysService.class);
+  private static final int PAGE = 1000;
+
+  private final SecretStore secrets;
+  private final DkimKeys keys;
+
+  public KeysService(SecretStore secrets, DkimKeys keys) {
+    this.secrets = secrets;
+    this.keys = keys;
+  }
+
+  @Override
+  public void setSecret(SetSecretRequest request, StreamObserver<SetSecretResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          String name = request.getName();
+          if (!SecretStore.isName(name)) {
+            throw new IllegalArgumentException(
+                "invalid name: a secret has a name of 1 to 100 letters, digits, dots, hyphens and"
+                    + " underscores");
+          }
+          int bytes = request.getValue().size();
+          if (bytes == 0 || bytes > SecretStore.BYTES_MAX) {
+            throw new IllegalArgumentException(
+                "the secret has " + bytes + " bytes; allowed are 1 to " + SecretStore.BYTES_MAX);
+          }
+          secrets.set(name, request.getValue().toByteArray());
+          LOG.info("secret set name={}", name);
+          return SetSecretResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void removeSecret(
+      RemoveSecretRequest request, StreamObserver<RemoveSecretResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          if (!SecretStore.isName(request.getName()) || !secrets.remove(request.getName())) {
+            throw error(Status.NOT_FOUND, "there is no secret with this name");
+          }
+          LOG.info("secret removed name={}", request.getName());
+          return RemoveSecretResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void listSecrets(
+      ListSecretsRequest request, StreamObserver<ListSecretsResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          List<KeyValueTable.Row> rows = secrets.list(request.getAfter(), PAGE + 1);
+          ListSecretsResponse.Builder response =
+              ListSecretsResponse.newBuilder().setMore(rows.size() > PAGE);
+          rows.stream()
+              .limit(PAGE)
+              .forEach(
+                  row ->
+                      response.addSecrets(
+                          SecretInfo.newBuilder()
+                              .setName(row.key())
+                              .setChangedMillis(row.writtenMillis())));
+          return response.build();
+        });
+  }
+
+  private static String domain(String text) {
+    return DomainName.of(text)
+        .filter(name -> name.indexOf('.') > 0)
+        .orElseThrow(
+            () -> error(Status.INVALID_ARGUMENT, "invalid domain; expected one like example.com"));
+  }
+
+  private static String selector(String text) {
+    return DomainName.of(text)
+        .orElseThrow(
+            () ->
+                error(
+                    Status.INVALID_ARGUMENT,
+                    "invalid selector; expected letters, digits and hyphens, like mail2026"));
+  }
+
+  @Override
+  public void addDkimKey(AddDkimKeyRequest request, StreamObserver<DkimKeyInfo> observer) {
+    respond(
+        observer,
+        () -> {
+          String domain = domain(request.getDomain());
+          DkimKey key;
+          if (request.getPrivateKey().isEmpty()) {
+            String selector =
+                request.getSelector().isEmpty() ? "" : selector(request.getSelector());
+            key = keys.generate(domain, selector, algorithm(request.getAlgorithm()));
+          } else {
+            key = keys.importKey(domain, selector(request.getSelector()), request.getPrivateKey());
+          }
+          LOG.info("DKIM key added domain={} selector={}", key.domain(), key.selector());
+          return info(key);
+        });
+  }
+
+  private static KeyAlgorithm algorithm(String text) {
+    if (text.isEmpty()) {
+      return KeyAlgorithm.RSA;
+    }
+    for (KeyAlgorithm algorithm : KeyAlgorithm.values()) {
+      if (algorithm.keyType().equals(text)) {
+        return algorithm;
+      }
+    }
+    throw new IllegalArgumentException("invalid algorithm; expected rsa or ed25519");
+  }
+
+  @Override
+  public void rotateDkimKeys(
+      RotateDkimKeysRequest request, StreamObserver<ListDkimKeysResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          ListDkimKeysResponse.Builder response = ListDkimKeysResponse.newBuilder();
+          for (DkimKey key : keys.rotate(domain(request.getDomain()))) {
+            LOG.info("DKIM key rotated domain={} selector={}", key.domain(), key.selector());
+            response.addKeys(info(key));
+          }
+          return response.build();
+        });
+  }
+
+  @Override
+  public void listDkimKeys(
+      ListDkimKeysRequest request, StreamObserver<ListDkimKeysResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          ListDkimKeysResponse.Builder response = ListDkimKeysResponse.newBuilder();
+          if (request.getDomain().isEmpty()) {
+            DkimKeys.Page page = keys.list(request.getAfter(), PAGE);
+            page.keys().forEach(key -> response.addKeys(info(key)));
+            response.setNext(page.next());
+          } else {
+            keys.of(domain(request.getDomain())).forEach(key -> response.addKeys(info(key)));
+          }
+          return response.build();
+        });
+  }
+
+  @Override
+  public void removeDkimKey(RemoveDkimKeyRequest request, StreamObserver<DkimKeyInfo> observer) {
+    respond(
+        observer,
+        () -> {
+          DkimKey key = keys.remove(domain(request.getDomain()), selector(request.getSelector()));
+          LOG.info("DKIM key removed domain={} selector={}", key.domain(), key.selector());
+          return info(key);
+        });
+  }
+
+  private static DkimKeyInfo info(DkimKey key) {
+    return DkimKeyInfo.newBuilder()
+        .setDomain(key.domain())
+        .setSelector(key.selector())
+        .setAlgorithm(key.stored().getAlgorithm())
+        .setState(name(key.stored().getState()))
+        .setRecord(key.stored().getCheck())
+        .setRecordName(key.recordName())
+        .setRecordText(key.stored().getRecord())
+        .setCreatedMillis(key.stored().getCreatedMillis())
+        .setChangedMillis(key.writtenMillis())
+        .build();
+  }
+
+  private static String name(DkimKeyState state) {
+    return switch (state) {
+      case DKIM_KEY_WAITING -> "waiting";
+      case DKIM_KEY_SIGNING -> "signing";
+      case DKIM_KEY_RETIRED -> "retired";
+      case DKIM_KEY_REMOVED, UNRECOGNIZED -> "removed";
+    };
+  }
+}

@@ -1,0 +1,211 @@
+package io.mailraft.admin;
+
+import static io.mailraft.admin.call.ErrorStatus.respond;
+
+import io.grpc.stub.StreamObserver;
+import io.mailraft.api.admin.AddShardsRequest;
+import io.mailraft.api.admin.AddShardsResponse;
+import io.mailraft.api.admin.CreateJoinTokenRequest;
+import io.mailraft.api.admin.CreateJoinTokenResponse;
+import io.mailraft.api.admin.DrainNodeRequest;
+import io.mailraft.api.admin.DrainNodeResponse;
+import io.mailraft.api.admin.GetKeyRotationRequest;
+import io.mailraft.api.admin.KeyRotation;
+import io.mailraft.api.admin.ListMembersRequest;
+import io.mailraft.api.admin.ListMembersResponse;
+import io.mailraft.api.admin.Member;
+import io.mailraft.api.admin.MemberState;
+import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.RemoveMemberRequest;
+import io.mailraft.api.admin.RemoveMemberResponse;
+import io.mailraft.api.admin.RotateKeysRequest;
+import io.mailraft.api.admin.SetReplicasRequest;
+import io.mailraft.api.admin.SetReplicasResponse;
+import io.mailraft.api.admin.UndrainNodeRequest;
+import io.mailraft.api.admin.UndrainNodeResponse;
+import io.mailraft.config.value.Durations;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.ClusterMembers;
+import io.mailraft.queue.operation.DrainOrders;
+import io.mailraft.security.join.JoinTokenIssuer;
+import io.mailraft.security.join.RotationOrders;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** gRPC service for the nodes of the cluster. */
+public final class NodeService extends NodesGrpc.NodesImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
+
+  private final DrainOrders drains;
+  private final ClusterMembers members;
+  private final JoinTokenIssuer joinTokens;
+  private final RotationOrders rotations;
+
+  public NodeService(
+      DrainOrders drains,
+      ClusterMembers members,
+      JoinTokenIssuer joinTokens,
+      RotationOrders rotations) {
+    this.drains = drains;
+    this.members = members;
+    this.joinTokens = joinTokens;
+    this.rotations = rotations;
+  }
+
+  @Override
+  public void drain(DrainNodeRequest request, StreamObserver<DrainNodeResponse> observer) {
+    respond(observer, () -> drain(request));
+  }
+
+  private DrainNodeResponse drain(DrainNodeRequest request) throws QueueException {
+    OrderRpcs.check(request.getAuthor(), request.getReason());
+    boolean changed =
+        drains.drain(
+            request.getNode(),
+            request.getAuthor(),
+            request.getReason(),
+            request.getUntilRestart(),
+            request.getForce());
+    if (changed) {
+      LOG.info(
+          "node drains node={} author=\"{}\" reason=\"{}\"",
+          request.getNode(),
+          request.getAuthor(),
+          request.getReason());
+    }
+    return DrainNodeResponse.newBuilder().setChanged(changed).build();
+  }
+
+  @Override
+  public void undrain(UndrainNodeRequest request, StreamObserver<UndrainNodeResponse> observer) {
+    respond(observer, () -> undrain(request));
+  }
+
+  private UndrainNodeResponse undrain(UndrainNodeRequest request) throws QueueException {
+    OrderRpcs.checkAuthor(request.getAuthor());
+    boolean changed = drains.end(request.getNode());
+    if (changed) {
+      LOG.info("drain ended node={} author=\"{}\"", request.getNode(), request.getAuthor());
+    }
+    return UndrainNodeResponse.newBuilder().setChanged(changed).build();
+  }
+
+  @Override
+  public void listMembers(
+      ListMembersRequest request, StreamObserver<ListMembersResponse> observer) {
+    respond(
+        observer,
+        () ->
+            ListMembersResponse.newBuilder()
+                .addAllMembers(members.list().stream().map(this::toMember).toList())
+                .build());
+  }
+
+  static MemberState toState(io.mailraft.queue.raft.member.Member.State state) {
+    return switch (state) {
+      case JOINING -> MemberState.MEMBER_JOINING;
+      case ACTIVE -> MemberState.MEMBER_ACTIVE;
+      case REMOVING -> MemberState.MEMBER_REMOVING;
+      case REMOVED -> MemberState.MEMBER_REMOVED;
+    };
+  }
+
+  private Member toMember(io.mailraft.queue.raft.member.Member member) {
+    return Member.newBuilder()
+        .setName(member.name())
+        .setAddress(member.address().toString())
+        .setState(toState(member.state()))
+        .setWaitsFor(members.obstacle(member.name()))
+        .build();
+  }
+
+  @Override
+  public void removeMember(
+      RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
+    respond(observer, () -> remove(request));
+  }
+
+  private RemoveMemberResponse remove(RemoveMemberRequest request) throws QueueException {
+    OrderRpcs.checkAuthor(request.getAuthor());
+    boolean changed = members.remove(request.getNode(), request.getForce());
+    if (changed) {
+      LOG.info("node is removed node={} author=\"{}\"", request.getNode(), request.getAuthor());
+    }
+    return RemoveMemberResponse.newBuilder().setChanged(changed).build();
+  }
+
+  @Override
+  public void addShards(AddShardsRequest request, StreamObserver<AddShardsResponse> observer) {
+    respond(observer, () -> addShards(request));
+  }
+
+  private AddShardsResponse addShards(AddShardsRequest request) throws QueueException {
+    OrderRpcs.checkAuthor(request.getAuthor());
+    boolean changed = members.addShards(request.getShards());
+    if (changed) {
+      LOG.info(
+          "shards are added shards={} author=\"{}\"", request.getShards(), request.getAuthor());
+    }
+    return AddShardsResponse.newBuilder().setChanged(changed).build();
+  }
+
+  @Override
+  public void setReplicas(
+      SetReplicasRequest request, StreamObserver<SetReplicasResponse> observer) {
+    respond(observer, () -> setReplicas(request));
+  }
+
+  private SetReplicasResponse setReplicas(SetReplicasRequest request) throws QueueException {
+    OrderRpcs.checkAuthor(request.getAuthor());
+    boolean changed = members.setReplicas(request.getReplicas());
+    if (changed) {
+      LOG.info(
+          "replicas are changed replicas={} author=\"{}\"",
+          request.getReplicas(),
+          request.getAuthor());
+    }
+    return SetReplicasResponse.newBuilder().setChanged(changed).build();
+  }
+
+  @Override
+  public void createJoinToken(
+      CreateJoinTokenRequest request, StreamObserver<CreateJoinTokenResponse> observer) {
+    respond(
+        observer,
+        () ->
+            joinTokens.issue(
+                Durations.parse(request.getValidity()),
+                Optional.of(request.getAddress())
+                    .filter(address -> !address.isEmpty())
+                    .map(HostPort::parse)));
+  }
+
+  @Override
+  public void rotateKeys(RotateKeysRequest request, StreamObserver<KeyRotation> observer) {
+    respond(
+        observer,
+        () -> {
+          OrderRpcs.checkAuthor(request.getAuthor());
+          KeyRotation rotation = rotations.begin();
+          LOG.info(
+              "keys are replaced rotation={} author=\"{}\"", rotation.getId(), request.getAuthor());
+          return rotation;
+        });
+  }
+
+  @Override
+  public void getKeyRotation(GetKeyRotationRequest request, StreamObserver<KeyRotation> observer) {
+    respond(
+        observer,
+        () ->
+            rotations
+                .progress()
+                .orElseThrow(
+                    () ->
+                        new NoSuchElementException(
+                            "the keys of this cluster were never replaced")));
+  }
+}

@@ -1,0 +1,108 @@
+package io.mailraft.admin;
+
+import static io.mailraft.admin.call.ErrorStatus.respond;
+
+import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.call.Caller;
+import io.mailraft.api.admin.AddSuppressionsRequest;
+import io.mailraft.api.admin.AddSuppressionsResponse;
+import io.mailraft.api.admin.ListSuppressionsRequest;
+import io.mailraft.api.admin.ListSuppressionsResponse;
+import io.mailraft.api.admin.RemoveSuppressionsRequest;
+import io.mailraft.api.admin.RemoveSuppressionsResponse;
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.admin.SuppressionProblem;
+import io.mailraft.api.admin.SuppressionsGrpc;
+import io.mailraft.policy.suppression.SuppressionList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** gRPC service for the suppression list. */
+public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplBase {
+  private static final int PAGE_DEFAULT = 1_000;
+
+  private final SuppressionList list;
+
+  public SuppressionService(SuppressionList list) {
+    this.list = list;
+  }
+
+  @Override
+  public void add(
+      AddSuppressionsRequest request, StreamObserver<AddSuppressionsResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          SuppressionList.Changed changed = list.add(checked(request.getEntriesList()));
+          return AddSuppressionsResponse.newBuilder()
+              .setAdded(changed.count())
+              .addAllProblems(problems(changed.problems()))
+              .build();
+        });
+  }
+
+  @Override
+  public void remove(
+      RemoveSuppressionsRequest request, StreamObserver<RemoveSuppressionsResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          SuppressionList.Changed changed = list.remove(checked(request.getEntriesList()));
+          return RemoveSuppressionsResponse.newBuilder()
+              .setRemoved(changed.count())
+              .addAllProblems(problems(changed.problems()))
+              .build();
+        });
+  }
+
+  /** Checks the number of entries. If the caller has an account, it becomes their source. */
+  private static List<Suppression> checked(List<Suppression> entries) {
+    if (entries.size() > SuppressionList.PAGE_MAX) {
+      throw new IllegalArgumentException(
+          "a request can have " + SuppressionList.PAGE_MAX + " entries");
+    }
+    Caller caller = Caller.current();
+    return caller.adminPort()
+        ? entries
+        : entries.stream()
+            .map(entry -> entry.toBuilder().setSource("account " + caller.name()).build())
+            .toList();
+  }
+
+  private static List<SuppressionProblem> problems(Map<Integer, String> problems) {
+    return problems.entrySet().stream()
+        .map(
+            problem ->
+                SuppressionProblem.newBuilder()
+                    .setIndex(problem.getKey())
+                    .setText(problem.getValue())
+                    .build())
+        .toList();
+  }
+
+  @Override
+  public void list(
+      ListSuppressionsRequest request, StreamObserver<ListSuppressionsResponse> observer) {
+    respond(observer, () -> list(request));
+  }
+
+  private ListSuppressionsResponse list(ListSuppressionsRequest request) {
+    ListSuppressionsResponse.Builder response = ListSuppressionsResponse.newBuilder();
+    if (request.getAddress().isEmpty()) {
+      int limit = request.getLimit() == 0 ? PAGE_DEFAULT : request.getLimit();
+      SuppressionList.Page page =
+          list.list(
+              request.getOfAccount() ? Optional.of(request.getAccount()) : Optional.empty(),
+              request.getAfter(),
+              Math.clamp(limit, 1, SuppressionList.PAGE_MAX));
+      page.entries().forEach(entry -> response.addEntries(entry.toProto()));
+      response.setNext(page.next());
+    } else {
+      list.covering(request.getAddress())
+          .orElseThrow(() -> new IllegalArgumentException("neither an address nor a domain"))
+          .forEach(entry -> response.addEntries(entry.toProto()));
+    }
+    return response.build();
+  }
+}

@@ -1,0 +1,280 @@
+package io.mailraft.admin.audit;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import io.mailraft.admin.call.Caller;
+import io.mailraft.api.admin.AuditEntry;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.KeyValueStore.Change;
+import io.mailraft.queue.shard.row.StoredTexts;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicated audit log. No call changes or deletes entries; {@link AuditRetention} limits their age
+ * and number. Each entry is in the log of the node, too.
+ */
+public final class AuditEntries implements AuditLog {
+  private static final Logger LOG = LoggerFactory.getLogger(AuditEntries.class);
+  private static final String NAMESPACE = "audit";
+
+  /** Number of entries after which a node deletes old ones. */
+  private static final int DELETION_INTERVAL = 200;
+
+  private static final String APPLY_DOCUMENT = AuditedChange.words("ApplyDocument");
+  private static final int PAGE = 500;
+  private static final int DETAIL_CHARS_MAX = 2000;
+  private static final int TEXT_CHARS_MAX = 700;
+  private static final int TARGET_CHARS_MAX = 200;
+
+  /** Entries about failed changes that wait at a time. Further ones are only in the node's log. */
+  private static final int FAILURES_WAITING_MAX = 100;
+
+  private final Supplier<KeyValueStore> entries;
+  private final InstantSource clock;
+  private final String node;
+  private final AtomicInteger added = new AtomicInteger();
+  private final Semaphore deleting = new Semaphore(1);
+  private final Semaphore failuresWaiting = new Semaphore(FAILURES_WAITING_MAX);
+
+  /**
+   * @param node name of this node
+   */
+  public AuditEntries(Supplier<KeyValueStore> entries, InstantSource clock, String node) {
+    this.entries = entries;
+    this.clock = clock;
+    this.node = node;
+  }
+
+  @Override
+  public void add(Entry call) {
+    AuditedChange.of(call).ifPresent(change -> add(call, change));
+  }
+
+  private void add(Entry call, AuditedChange change) {
+    Caller caller = call.caller();
+    add(
+        AuditEntry.newBuilder()
+            .setTimeMillis(call.time().toEpochMilli())
+            .setAccount(caller.name())
+            .setAddress(
+                caller.adminPort() ? "admin port of " + node : caller.address().getHostAddress())
+            .setAction(change.action())
+            .setTarget(StoredTexts.shortened(change.target(), TARGET_CHARS_MAX))
+            .setSettings(StoredTexts.shortened(change.settings(), TEXT_CHARS_MAX))
+            .setReason(StoredTexts.shortened(change.reason(), TEXT_CHARS_MAX))
+            .setDetail(StoredTexts.shortened(json(abridged(change.detail())), DETAIL_CHARS_MAX))
+            .setError(StoredTexts.shortened(call.error().orElse(""), TEXT_CHARS_MAX))
+            .build());
+  }
+
+  /**
+   * Adds an entry about a change that was made in another way than by the admin API.
+   *
+   * @param account who made it
+   * @param address address of the client
+   */
+  public void add(String account, String address, String action, String target) {
+    add(
+        AuditEntry.newBuilder()
+            .setTimeMillis(clock.millis())
+            .setAccount(account)
+            .setAddress(address)
+            .setAction(action)
+            .setTarget(StoredTexts.shortened(target, TARGET_CHARS_MAX))
+            .build());
+  }
+
+  private void add(AuditEntry entry) {
+    LOG.atInfo()
+        .addKeyValue("account", entry.getAccount())
+        .addKeyValue("address", entry.getAddress())
+        .addKeyValue("action", entry.getAction())
+        .addKeyValue("target", entry.getTarget())
+        .addKeyValue("settings", entry.getSettings())
+        .addKeyValue("reason", entry.getReason())
+        .addKeyValue("error", errorForAll(entry))
+        .log("audit");
+    if (entry.getError().isEmpty()) {
+      write(entry);
+    } else if (failuresWaiting.tryAcquire()) {
+      // The client must not wait twice if there is no majority.
+      Thread.ofVirtual()
+          .name("audit")
+          .start(
+              () -> {
+                write(entry);
+                failuresWaiting.release();
+              });
+    }
+  }
+
+  /** Returns the error of an entry, unless it can quote a cluster document. */
+  private static String errorForAll(AuditEntry entry) {
+    return entry.getError().isEmpty() || !entry.getAction().equals(APPLY_DOCUMENT)
+        ? entry.getError()
+        : "the document was not applied; admins see the reason with mailraft audit";
+  }
+
+  private void write(AuditEntry entry) {
+    // Newest entries first. The random part distinguishes entries of the same millisecond.
+    String key =
+        "%016x%08x"
+            .formatted(
+                Long.MAX_VALUE - entry.getTimeMillis(), ThreadLocalRandom.current().nextInt());
+    try {
+      var _ =
+          entries
+              .get()
+              .write(List.of(new Change(NAMESPACE, key, Optional.of(entry.toByteString()), 0)));
+      if (added.getAndIncrement() % DELETION_INTERVAL == 0 && deleting.tryAcquire()) {
+        Thread.ofVirtual().name("audit-deletion").start(this::deleteOld);
+      }
+    } catch (QueueException | RuntimeException e) {
+      LOG.warn("audit log entry is only in the log of this node: {}", e.getMessage());
+    }
+  }
+
+  private void deleteOld() {
+    AuditRetention<Change> retention = new AuditRetention<>(clock.millis());
+    String last = "";
+    List<KeyValueTable.Row> page;
+    try {
+      do {
+        page = entries.get().list(NAMESPACE, "", last, PAGE);
+        for (KeyValueTable.Row row : page) {
+          retention.add(
+              entry(row), new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()));
+          last = row.key();
+        }
+      } while (page.size() == PAGE);
+      List<Change> surplus = retention.surplus();
+      for (int i = 0; i < surplus.size(); i += PAGE) {
+        // Fails if another node deletes them just now.
+        var _ = entries.get().write(surplus.subList(i, Math.min(surplus.size(), i + PAGE)));
+      }
+    } catch (QueueException | RuntimeException e) {
+      LOG.debug("old entries of the audit log not deleted", e);
+    } finally {
+      deleting.release();
+    }
+  }
+
+  /**
+   * Entries, newest first.
+   *
+   * @param more whether there may be older ones
+   */
+  public record Page(List<AuditEntry> entries, boolean more) {}
+
+  /**
+   * Returns entries.
+   *
+   * @param before id of the last entry of the previous page; empty for the newest entries
+   * @param limit maximum number of entries, at least 1
+   * @param account only changes by this account; empty for all
+   * @param text only entries that contain this text, in any case; empty for all
+   * @param details whether the reader may see the requests, which can have limits of accounts
+   */
+  public Page list(String before, int limit, String account, String text, boolean details) {
+    String sought = text.toLowerCase(Locale.ROOT);
+    List<AuditEntry> found = new ArrayList<>();
+    String last = before;
+    List<KeyValueTable.Row> page;
+    do {
+      page = entries.get().list(NAMESPACE, "", last, PAGE);
+      for (KeyValueTable.Row row : page) {
+        AuditEntry full = entry(row);
+        AuditEntry entry =
+            details
+                ? full
+                : full.toBuilder()
+                    .clearSettings()
+                    .clearDetail()
+                    .setError(errorForAll(full))
+                    .build();
+        last = row.key();
+        if ((account.isEmpty() || entry.getAccount().equals(account)) && contains(entry, sought)) {
+          if (found.size() == limit) {
+            return new Page(found, true);
+          }
+          found.add(entry);
+        }
+      }
+    } while (page.size() == PAGE);
+    return new Page(found, false);
+  }
+
+  private static boolean contains(AuditEntry entry, String sought) {
+    return sought.isEmpty()
+        || Stream.of(
+                entry.getAccount(),
+                entry.getAddress(),
+                entry.getAction(),
+                entry.getTarget(),
+                entry.getSettings(),
+                entry.getReason(),
+                entry.getDetail(),
+                entry.getError())
+            .anyMatch(value -> value.toLowerCase(Locale.ROOT).contains(sought));
+  }
+
+  private static AuditEntry entry(KeyValueTable.Row row) {
+    try {
+      return AuditEntry.parseFrom(row.value()).toBuilder().setId(row.key()).build();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("cannot parse an entry of the audit log", e);
+    }
+  }
+
+  /**
+   * Leaves out what cannot be in the detail of an entry. As JSON, a text can grow sixfold (I13).
+   */
+  private static Message abridged(Message request) {
+    Message.Builder copy = request.toBuilder();
+    request.getAllFields().forEach((field, value) -> copy.setField(field, abridgedValue(value)));
+    return copy.build();
+  }
+
+  private static Object abridgedValue(Object value) {
+    return switch (value) {
+      case String text -> StoredTexts.shortened(text, DETAIL_CHARS_MAX);
+      case Message message -> abridged(message);
+      case List<?> elements -> {
+        List<Object> first = new ArrayList<>();
+        int chars = 0;
+        for (int i = 0; i < elements.size() && chars < DETAIL_CHARS_MAX; i++) {
+          Object element = abridgedValue(elements.get(i));
+          first.add(element);
+          chars +=
+              1
+                  + (element instanceof Message message ? json(message) : element.toString())
+                      .length();
+        }
+        yield first;
+      }
+      default -> value;
+    };
+  }
+
+  private static String json(Message request) {
+    try {
+      return JsonFormat.printer().omittingInsignificantWhitespace().print(request);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("request without a JSON form", e);
+    }
+  }
+}

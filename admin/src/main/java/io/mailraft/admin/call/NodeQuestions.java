@@ -1,0 +1,84 @@
+package io.mailraft.admin.call;
+
+import io.mailraft.api.link.NodeAnswer;
+import io.mailraft.api.link.NodeQuestion;
+import io.mailraft.api.link.SitesAnswer;
+import io.mailraft.api.link.SitesQuestion;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.NodeRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Questions to several nodes at once. Thread-safe. */
+public final class NodeQuestions {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeQuestions.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+  private final Queue queue;
+
+  public NodeQuestions(Queue queue) {
+    this.queue = queue;
+  }
+
+  /**
+   * Answers by node.
+   *
+   * @param missing nodes that did not answer in time, or are too old for the question
+   */
+  public record Answers(Map<String, NodeAnswer> byNode, List<String> missing) {
+
+    /** Returns the sites of the nodes. */
+    public Map<String, SitesAnswer> sites() {
+      Map<String, SitesAnswer> sites = new TreeMap<>();
+      byNode.forEach((node, answer) -> sites.put(node, answer.getSites()));
+      return sites;
+    }
+  }
+
+  /** Returns the sites to which the nodes deliver mail of a zone; empty for all zones. */
+  public Answers sites(String zone) {
+    return ask(
+        NodeQuestion.newBuilder().setSites(SitesQuestion.newBuilder().setZone(zone)).build());
+  }
+
+  /** Asks all live nodes, and waits for the answers. */
+  public Answers ask(NodeQuestion question) {
+    return ask(
+        queue.cluster().nodes().values().stream()
+            .filter(NodeRecord::live)
+            .map(NodeRecord::name)
+            .toList(),
+        question);
+  }
+
+  /** Asks some nodes, and waits for the answers. */
+  public Answers ask(Collection<String> nodes, NodeQuestion question) {
+    Map<String, CompletableFuture<NodeAnswer>> asked = new TreeMap<>();
+    nodes.forEach(
+        node ->
+            asked.put(
+                node,
+                queue.ask(node, question).orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
+    Map<String, NodeAnswer> answers = new TreeMap<>();
+    List<String> missing = new ArrayList<>();
+    asked.forEach(
+        (node, answer) -> {
+          try {
+            answers.put(node, answer.join());
+          } catch (CompletionException e) {
+            LOG.debug("no answer from a node node={}", node, e);
+            missing.add(node);
+          }
+        });
+    return new Answers(answers, missing);
+  }
+}

@@ -1,0 +1,224 @@
+package io.mailraft.admin.check;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.protobuf.ByteString;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Daily check of the domains that send mail. Each node remembers the domains of the mail that it
+ * accepts. The key-value store has the time and result of the last check, so that only one node
+ * checks a domain. A failure adds an event to the event stream.
+ */
+public final class DomainMonitor implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DomainMonitor.class);
+  private static final String NAMESPACE = "domain-checks";
+  private static final Duration CHECK_INTERVAL = Duration.ofDays(1);
+
+  private static final Duration PUBLISH_INTERVAL = Duration.ofSeconds(10);
+
+  /** Time between two rounds, and before the first one. */
+  private static final Duration ROUND_INTERVAL = Duration.ofMinutes(10);
+
+  /** Time after which the result of a domain that sends no more mail is deleted. */
+  private static final Duration UNUSED_MAX = Duration.ofDays(3);
+
+  /** Limit of the domains that a node remembers. */
+  private static final int DOMAINS_MAX = 10_000;
+
+  /** Limit of the checks in one round. */
+  private static final int ROUND_MAX = 200;
+
+  private static final int PAGE = 1_000;
+  private static final int TEXT_CHARS_MAX = 900;
+  private static final ByteString PASSED = ByteString.copyFromUtf8("passed");
+  private static final ByteString FAILED = ByteString.copyFromUtf8("failed");
+
+  private final DomainCheck check;
+  private final HeloNames heloNames;
+  private final Queue queue;
+  private final InstantSource clock;
+  private final AtomicInteger failed = new AtomicInteger();
+  private final Cache<String, Boolean> used =
+      Caffeine.newBuilder().maximumSize(DOMAINS_MAX).expireAfterWrite(CHECK_INTERVAL).build();
+
+  /** One thread for each task, because checks can wait for slow name servers. */
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(2, Thread.ofVirtual().name("domain-monitor-", 0).factory());
+
+  /**
+   * Creates the monitor, which begins with {@link #start}.
+   *
+   * @param heloNames names in EHLO, of which the monitor publishes that of this node
+   * @param clock wall clock, for the age of results
+   */
+  public DomainMonitor(
+      DomainCheck check,
+      HeloNames heloNames,
+      Queue queue,
+      InstantSource clock,
+      MeterRegistry metrics) {
+    this.check = check;
+    this.heloNames = heloNames;
+    this.queue = queue;
+    this.clock = clock;
+    Gauge.builder("mailraft.domain.checks.failed", failed, AtomicInteger::get)
+        .description("Sender domains that failed their last daily check, in the whole cluster")
+        .register(metrics);
+  }
+
+  /** Starts the checks. The node must have joined its cluster. */
+  public void start() {
+    var _ =
+        threads.scheduleWithFixedDelay(
+            () -> run(heloNames::publish), 0, PUBLISH_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    var _ =
+        threads.scheduleWithFixedDelay(
+            () -> run(this::round),
+            ROUND_INTERVAL.toMillis(),
+            ROUND_INTERVAL.toMillis(),
+            TimeUnit.MILLISECONDS);
+  }
+
+  /** Remembers a domain that sends mail. Does not block. */
+  public void onUse(String domain) {
+    used.put(domain, true);
+  }
+
+  /** Periodic task. */
+  @FunctionalInterface
+  private interface Task {
+    void run() throws QueueException;
+  }
+
+  private static void run(Task task) {
+    try {
+      task.run();
+    } catch (QueueException e) {
+      LOG.debug("domain checks interrupted, retrying", e);
+    } catch (RuntimeException e) {
+      LOG.warn("domain checks failed, retrying", e);
+    }
+  }
+
+  /** Checks the domains whose check is due. */
+  void round() throws QueueException {
+    int checked = 0;
+    for (String domain : List.copyOf(used.asMap().keySet())) {
+      if (checked < ROUND_MAX && checkIfDue(domain)) {
+        checked++;
+      }
+    }
+    countResults();
+  }
+
+  private boolean checkIfDue(String domain) throws QueueException {
+    if (!check.hasSources(domain)) {
+      return false; // For example, the mail leaves through a fixed host.
+    }
+    Optional<KeyValueTable.Row> last = queue.entries().get(NAMESPACE, domain);
+    if (last.isPresent() && age(last.get()).compareTo(CHECK_INTERVAL) < 0) {
+      return false;
+    }
+    // The first write reserves the check for this node.
+    ByteString before = last.map(KeyValueTable.Row::value).orElse(PASSED);
+    if (!write(domain, before, last.map(KeyValueTable.Row::revision).orElse(0L))) {
+      return false;
+    }
+    List<Finding> failures =
+        check.check(domain, Optional.empty()).stream()
+            .filter(finding -> finding.status() == Finding.Status.FAIL)
+            .toList();
+    ByteString result = failures.isEmpty() ? PASSED : FAILED;
+    if (!result.equals(before)) {
+      queue.entries().put(NAMESPACE, domain, result);
+    }
+    if (!failures.isEmpty()) {
+      String text =
+          failures.stream()
+              .map(finding -> finding.topic() + ": " + finding.text())
+              .collect(Collectors.joining("; "));
+      queue.addClusterEvent(
+          AddClusterEvent.newBuilder()
+              .setKind(ClusterEventKind.DOMAIN_CHECK_FAILED)
+              .setDomain(domain)
+              .setText(text.substring(0, Math.min(TEXT_CHARS_MAX, text.length())))
+              .build());
+      LOG.warn(
+          "domain check failed domain={} failures={}; see mailraft check", domain, failures.size());
+    }
+    return true;
+  }
+
+  private Duration age(KeyValueTable.Row row) {
+    return Duration.ofMillis(clock.millis() - row.writtenMillis());
+  }
+
+  private boolean write(String domain, ByteString value, long revision) throws QueueException {
+    return queue
+        .entries()
+        .write(List.of(new KeyValueStore.Change(NAMESPACE, domain, Optional.of(value), revision)));
+  }
+
+  /** Counts failed domains, and deletes the results of domains that send no more mail. */
+  private void countResults() throws QueueException {
+    int count = 0;
+    String after = "";
+    List<KeyValueTable.Row> page;
+    do {
+      page = queue.entries().list(NAMESPACE, "", after, PAGE);
+      for (KeyValueTable.Row row : page) {
+        after = row.key();
+        if (age(row).compareTo(UNUSED_MAX) > 0) {
+          if (queue.entries().leading()) {
+            queue.entries().delete(NAMESPACE, row.key());
+          }
+        } else if (row.value().equals(FAILED)) {
+          count++;
+        }
+      }
+    } while (page.size() == PAGE);
+    failed.set(count);
+  }
+
+  /** Returns sender domains that failed their last check, up to a maximum number. */
+  public List<String> failed(int limit) {
+    List<String> domains = new ArrayList<>();
+    String after = "";
+    List<KeyValueTable.Row> page;
+    do {
+      page = queue.entries().list(NAMESPACE, "", after, PAGE);
+      for (KeyValueTable.Row row : page) {
+        after = row.key();
+        if (row.value().equals(FAILED) && domains.size() < limit) {
+          domains.add(row.key());
+        }
+      }
+    } while (page.size() == PAGE && domains.size() < limit);
+    return domains;
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

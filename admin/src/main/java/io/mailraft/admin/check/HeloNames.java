@@ -1,0 +1,36 @@
+package io.mailraft.admin.check;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.util.function.Supplier;
+
+/**
+ * Names in EHLO of all nodes, for sources without a name of their own. Each node publishes its name
+ * in the key-value store.
+ *
+ * @param node name of this node
+ * @param helo its name in EHLO
+ */
+public record HeloNames(String node, String helo, Supplier<KeyValueStore> entries) {
+  private static final String NAMESPACE = "helo-names";
+
+  /** Publishes the name of this node. Writes nothing if it has not changed. */
+  void publish() throws QueueException {
+    entries.get().put(NAMESPACE, node, ByteString.copyFromUtf8(helo));
+  }
+
+  /** Returns the name of a node; empty if it has not published one yet. */
+  String of(String other) {
+    if (other.equals(node)) {
+      return helo;
+    }
+    return entries
+        .get()
+        .get(NAMESPACE, other)
+        .map(KeyValueTable.Row::value)
+        .map(ByteString::toStringUtf8)
+        .orElse("");
+  }
+}

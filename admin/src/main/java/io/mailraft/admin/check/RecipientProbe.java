@@ -1,0 +1,167 @@
+package io.mailraft.admin.check;
+
+import io.mailraft.admin.check.DeliveryProbes.BusyException;
+import io.mailraft.admin.check.DeliveryProbes.Target;
+import io.mailraft.admin.check.dns.DnsFailureException;
+import io.mailraft.admin.check.dns.DnsLookups.RecordType;
+import io.mailraft.admin.check.dns.ResolverLookups;
+import io.mailraft.delivery.AttemptDetails;
+import io.mailraft.delivery.Outcome;
+import io.mailraft.delivery.engine.DeliveryEngine;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.router.EmailAddresses;
+import io.mailraft.router.Router;
+import io.mailraft.router.RoutingHeaders;
+import io.mailraft.router.RoutingInput;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Probe that shows how the hosts of a recipient answer, without sending a message. */
+public final class RecipientProbe {
+  private final String node;
+  private final DeliveryProbes probes;
+  private final DeliveryEngine engine;
+  private final Queue queue;
+  private final Supplier<Router> router;
+
+  /**
+   * Creates the probe of a node.
+   *
+   * @param node name of this node
+   * @param router current routing rules and zones
+   */
+  public RecipientProbe(
+      String node,
+      DeliveryProbes probes,
+      DeliveryEngine engine,
+      Queue queue,
+      Supplier<Router> router) {
+    this.node = node;
+    this.probes = probes;
+    this.engine = engine;
+    this.queue = queue;
+    this.router = router;
+  }
+
+  /** What the hosts decided. */
+  public enum Decision {
+    ACCEPTED,
+    DEFERRED,
+    REFUSED,
+    /** The node did not attempt the delivery, or there was no reply in time. */
+    NOT_ATTEMPTED
+  }
+
+  /**
+   * Result of a probe.
+   *
+   * @param mx MX hosts of the domain by preference; empty if it has none
+   * @param reply reply to RCPT, or the reason why there is none
+   * @param source local address; empty if no connection was opened
+   * @param host remote host and address; empty if none was reached
+   * @param details TLS and durations of the connection
+   */
+  public record Result(
+      Decision decision,
+      String zone,
+      List<String> mx,
+      String reply,
+      String source,
+      String host,
+      Optional<AttemptDetails> details) {}
+
+  /**
+   * Runs a probe.
+   *
+   * @param sender envelope sender; empty for the null sender
+   * @param zone sending zone; empty to select it by the routing rules
+   * @throws IllegalArgumentException if the address or the zone is invalid
+   * @throws IllegalStateException if too many probes are open, or the node has no lease
+   */
+  public Result run(String recipient, String sender, String zone, Duration timeout)
+      throws InterruptedException {
+    String domain =
+        EmailAddresses.domainOf(recipient)
+            .filter(found -> recipient.indexOf('@') > 0)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "'" + recipient + "' is not an address such as ada@example.net"));
+    Router rules = router.get();
+    if (!zone.isEmpty() && !rules.zones().contains(zone)) {
+      throw new IllegalArgumentException("unknown zone '" + zone + "'");
+    }
+    String used =
+        zone.isEmpty()
+            ? rules
+                .route(new RoutingInput(RoutingHeaders.NONE, sender, Optional.empty(), false))
+                .decide(domain)
+                .zone()
+            : zone;
+    long epoch =
+        queue
+            .cluster()
+            .node(node)
+            .map(NodeRecord::epoch)
+            .filter(queue::leaseAlive)
+            .orElseThrow(
+                () -> new IllegalStateException("this node has no lease; try again later"));
+    Optional<Outcome> outcome;
+    try {
+      outcome =
+          probes.run(new Target(used, domain, recipient, sender), epoch, engine::offer, timeout);
+    } catch (BusyException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+    return result(outcome, used, mx(domain), timeout);
+  }
+
+  private List<String> mx(String domain) {
+    try {
+      return new ResolverLookups(engine.dns()).lookup(domain, RecordType.MX);
+    } catch (DnsFailureException e) {
+      return List.of(); // The reply of the probe describes the failure.
+    }
+  }
+
+  private static Result result(
+      Optional<Outcome> outcome, String zone, List<String> mx, Duration timeout) {
+    if (outcome.isEmpty()) {
+      String reason =
+          "no reply within "
+              + timeout.toSeconds()
+              + " s: the host is slow, or the delivery waits for a permit or a connection";
+      return new Result(Decision.NOT_ATTEMPTED, zone, mx, reason, "", "", Optional.empty());
+    }
+    return switch (outcome.get()) {
+      case Outcome.Delivered(var _, String reply, String source, String host, var details) ->
+          new Result(Decision.ACCEPTED, zone, mx, reply, source, host, details);
+      case Outcome.Deferred(
+              var _,
+              String reply,
+              String source,
+              String host,
+              var _,
+              var details,
+              var _,
+              var _) ->
+          new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
+      case Outcome.Expired(var _, String reply, String source, String host, var details, var _) ->
+          new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
+      case Outcome.Bounced(
+              var _,
+              String reply,
+              String source,
+              String host,
+              var details,
+              var _,
+              var _) ->
+          new Result(Decision.REFUSED, zone, mx, reply, source, host, details);
+      case Outcome.Returned returned ->
+          new Result(Decision.NOT_ATTEMPTED, zone, mx, returned.reply(), "", "", Optional.empty());
+    };
+  }
+}

@@ -1,0 +1,147 @@
+package io.mailraft.admin.check;
+
+import io.mailraft.admin.check.dns.Addresses;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZoneRouting;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.router.Router;
+import io.mailraft.router.RoutingHeaders;
+import io.mailraft.router.RoutingInput;
+import io.mailraft.router.RoutingRule;
+import io.mailraft.router.ZoneDecision;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Lookup of the sources that may carry mail of a domain: those of all zones that the routing rules
+ * can select for it. Zones with a fixed host are left out, because receivers see that host instead.
+ *
+ * @param zones current zones by name
+ * @param router current routing rules
+ * @param cluster nodes with their addresses
+ * @param defaultSources addresses that this node uses if {@code node.addresses} is not set
+ * @param heloNames names in EHLO of the nodes
+ */
+record SenderSources(
+    Map<String, ZoneConfig> zones,
+    Router router,
+    ClusterState cluster,
+    List<InetAddress> defaultSources,
+    HeloNames heloNames) {
+  /** Returns the sources, each pair of public address and HELO name once. */
+  List<SenderSource> of(String domain) {
+    List<SenderSource> sources = new ArrayList<>();
+    Set<String> reserved = reserved();
+    for (ZoneConfig zone : zonesOf(domain)) {
+      if (zone.host().isPresent()) {
+        continue;
+      }
+      if (zone.pool().sources().isEmpty()) {
+        addOwn(zone, reserved, sources);
+      }
+      for (PoolSource source : zone.pool().sources()) {
+        String helo = source.name().orElseGet(() -> heloOf(source.id()));
+        for (InetAddress address : publicAddresses(source, reserved)) {
+          sources.add(new SenderSource(entry(source.id()), address, helo, zone.name()));
+        }
+      }
+    }
+    Set<List<Object>> seen = new HashSet<>();
+    return sources.stream()
+        .filter(source -> seen.add(List.of(source.publicAddress(), source.helo())))
+        .toList();
+  }
+
+  private static String entry(String source) {
+    return (PoolSource.isNode(source) ? "node: " : "address: ") + source;
+  }
+
+  private List<InetAddress> publicAddresses(PoolSource source, Set<String> reserved) {
+    return source
+        .publicAddress()
+        .or(source::address)
+        .map(List::of)
+        .orElseGet(
+            () -> cluster.node(source.id()).map(node -> own(node, reserved)).orElse(List.of()));
+  }
+
+  /** Returns the addresses of a node that no pool names. */
+  private static List<InetAddress> own(NodeRecord node, Set<String> reserved) {
+    return node.addresses().getSourcesList().stream()
+        .filter(address -> !reserved.contains(address))
+        .flatMap(address -> Addresses.literal(address).stream())
+        .toList();
+  }
+
+  /** Adds the sources of a zone without a pool. */
+  private void addOwn(ZoneConfig zone, Set<String> reserved, List<SenderSource> sources) {
+    for (NodeRecord node : cluster.nodes().values()) {
+      if (!reserved.contains(node.name())) {
+        List<InetAddress> own = own(node, reserved);
+        for (InetAddress address : own) {
+          // The address of a node that has only one can change, as in containers.
+          String entry = entry(own.size() == 1 ? node.name() : address.getHostAddress());
+          sources.add(new SenderSource(entry, address, heloNames.of(node.name()), zone.name()));
+        }
+      }
+    }
+    if (cluster.nodes().values().stream()
+        .allMatch(node -> node.addresses().getSourcesCount() == 0)) {
+      defaultSources.forEach(
+          address ->
+              sources.add(
+                  new SenderSource(
+                      entry(heloNames.node()), address, heloNames.helo(), zone.name())));
+    }
+  }
+
+  /** Returns the sources that only the zones with them in their pools use, by their ids. */
+  private Set<String> reserved() {
+    return cluster.document().exclusivePools()
+        ? zones.values().stream()
+            .flatMap(zone -> zone.pool().sources().stream())
+            .map(PoolSource::id)
+            .collect(Collectors.toSet())
+        : Set.of();
+  }
+
+  private String heloOf(String source) {
+    return cluster.nodes().values().stream()
+        .filter(
+            node ->
+                node.name().equals(source) || node.addresses().getSourcesList().contains(source))
+        .findFirst()
+        .map(node -> heloNames.of(node.name()))
+        .orElse("");
+  }
+
+  /** Returns the zones that mail of a domain can get, whatever its recipients and headers are. */
+  private List<ZoneConfig> zonesOf(String domain) {
+    ZoneDecision decision =
+        router
+            .route(
+                new RoutingInput(
+                    RoutingHeaders.NONE, "postmaster@" + domain, Optional.empty(), false))
+            .decide("example.invalid");
+    boolean dedicated = decision.rule() == RoutingRule.SENDER_DOMAINS;
+    List<ZoneConfig> found = new ArrayList<>();
+    for (ZoneConfig zone : zones.values()) {
+      ZoneRouting routing = zone.routing();
+      boolean byHeader = !routing.headers().isEmpty();
+      boolean byClientOrRecipient =
+          !routing.originAddresses().isEmpty() || !routing.recipientDomains().isEmpty();
+      if (zone.name().equals(decision.zone()) || byHeader || (!dedicated && byClientOrRecipient)) {
+        found.add(zone);
+      }
+    }
+    return found;
+  }
+}

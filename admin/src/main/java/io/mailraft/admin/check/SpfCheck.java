@@ -1,0 +1,144 @@
+package io.mailraft.admin.check;
+
+import io.mailraft.admin.check.dns.DnsFailureException;
+import io.mailraft.admin.check.dns.DnsLookups;
+import io.mailraft.admin.check.dns.DnsLookups.RecordType;
+import io.mailraft.admin.check.dns.TxtRecord;
+import io.mailraft.admin.check.spf.SpfEvaluation;
+import io.mailraft.admin.check.spf.SpfRecord;
+import io.mailraft.admin.check.spf.SpfResult;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Check of the SPF record of a domain for all of its sources. */
+final class SpfCheck {
+  private static final String TOPIC = "SPF";
+
+  /** Number of lookups above which the record is about to become invalid. */
+  private static final int LOOKUPS_MANY = 8;
+
+  /** Address that the records of real domains do not allow (RFC 5737), to evaluate all terms. */
+  private static final InetAddress UNLISTED = InetAddress.ofLiteral("203.0.113.255");
+
+  private final DnsLookups dns;
+
+  SpfCheck(DnsLookups dns) {
+    this.dns = dns;
+  }
+
+  /**
+   * Findings for a domain.
+   *
+   * @param passes whether the record allows all sources, so that DMARC can rely on SPF; empty if no
+   *     public address is known
+   */
+  record Result(List<Finding> findings, Optional<Boolean> passes) {}
+
+  Result check(String domain, List<SenderSource> sources) {
+    List<SenderSource> known = sources.stream().filter(SenderSource::isPublic).toList();
+    String record;
+    try {
+      List<String> records =
+          dns.lookup(domain, RecordType.TXT).stream().filter(SpfRecord::isRecord).toList();
+      if (records.isEmpty()) {
+        Finding none =
+            Finding.fail(
+                    TOPIC,
+                    domain + " has no SPF record",
+                    "Gmail, Yahoo and Microsoft reject the mail of bulk senders.")
+                .remedy(newRecord(domain, known, sources.size()));
+        return new Result(List.of(none), Optional.of(false));
+      }
+      record = records.getFirst();
+    } catch (DnsFailureException e) {
+      return new Result(List.of(ReverseDnsCheck.failed(TOPIC, e)), Optional.empty());
+    }
+    SpfEvaluation.Outcome whole = evaluate(domain, UNLISTED, "mail.example.com");
+    if (whole.result() == SpfResult.PERMERROR || whole.result() == SpfResult.TEMPERROR) {
+      return new Result(List.of(error(domain, whole)), Optional.of(false));
+    }
+    List<Finding> findings = new ArrayList<>();
+    findings.add(lookups(domain, whole));
+    List<SenderSource> missing = new ArrayList<>();
+    for (SenderSource source : known) {
+      SpfEvaluation.Outcome outcome = evaluate(domain, source.publicAddress(), source.helo());
+      if (outcome.result() != SpfResult.PASS) {
+        missing.add(source);
+      }
+    }
+    if (missing.isEmpty()) {
+      if (!known.isEmpty()) {
+        findings.add(Finding.pass(TOPIC, domain + " allows " + addresses(known)));
+      }
+    } else {
+      findings.add(
+          Finding.fail(
+                  TOPIC,
+                  domain + " does not allow " + addresses(missing),
+                  "Receivers reject mail from these sources or treat it as spam.")
+              .remedy(
+                  TxtRecord.of(
+                      domain,
+                      "v=spf1 " + terms(missing) + record.substring("v=spf1".length()).strip())));
+    }
+    return new Result(
+        findings, known.isEmpty() ? Optional.empty() : Optional.of(missing.isEmpty()));
+  }
+
+  private SpfEvaluation.Outcome evaluate(String domain, InetAddress client, String helo) {
+    return new SpfEvaluation(dns, client, "postmaster@" + domain, helo).evaluate(domain);
+  }
+
+  private static Finding error(String domain, SpfEvaluation.Outcome outcome) {
+    String text = "the record of " + domain + " cannot be evaluated: " + outcome.problem();
+    return outcome.result() == SpfResult.PERMERROR
+        ? Finding.fail(TOPIC, text, "Receivers ignore the record, as if there were none.")
+        : Finding.warn(TOPIC, text, "Receivers defer the mail while the lookup fails.");
+  }
+
+  private static Finding lookups(String domain, SpfEvaluation.Outcome outcome) {
+    String text =
+        domain
+            + " needs "
+            + outcome.lookups()
+            + " DNS lookups of at most "
+            + SpfEvaluation.LOOKUPS_MAX;
+    return outcome.lookups() > LOOKUPS_MANY
+        ? Finding.warn(
+            TOPIC, text, "If an included record grows, receivers ignore the whole record.")
+        : Finding.pass(TOPIC, text);
+  }
+
+  /**
+   * Returns a record that allows the known sources. It forbids others ({@code -all}) only if all
+   * sources are known. Otherwise it would forbid mail of this cluster.
+   */
+  private static String newRecord(String domain, List<SenderSource> known, int sources) {
+    return known.isEmpty()
+        ? "publish an SPF record that allows the hosts from which receivers get this mail"
+        : TxtRecord.of(
+            domain, "v=spf1 " + terms(known) + (known.size() == sources ? "-all" : "~all"));
+  }
+
+  private static String terms(List<SenderSource> sources) {
+    return sources.stream()
+        .map(SenderSource::publicAddress)
+        .distinct()
+        .map(
+            address ->
+                (address.getAddress().length == 4 ? "ip4:" : "ip6:")
+                    + address.getHostAddress()
+                    + " ")
+        .collect(Collectors.joining());
+  }
+
+  private static String addresses(List<SenderSource> sources) {
+    return sources.stream()
+        .map(source -> source.publicAddress().getHostAddress())
+        .distinct()
+        .collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,10 @@
+package io.mailraft.admin.check.dns;
+
+/** Temporary failure of a DNS lookup. */
+public final class DnsFailureException extends Exception {
+  private static final long serialVersionUID = 1L;
+
+  DnsFailureException(String message) {
+    super(message);
+  }
+}

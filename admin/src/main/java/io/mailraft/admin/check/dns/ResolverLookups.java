@@ -1,0 +1,153 @@
+package io.mailraft.admin.check.dns;
+
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.delivery.dns.DnsResolver;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.xbill.DNS.AAAARecord;
+import org.xbill.DNS.ARecord;
+import org.xbill.DNS.MXRecord;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.PTRRecord;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.TXTRecord;
+import org.xbill.DNS.Type;
+
+/**
+ * Lookups of one check with the DNS client of the node. The first lookup of a name does not use the
+ * cache of the node, so that a check finds records that were published a moment ago.
+ *
+ * <p>The checked domain decides what is looked up, for example in its SPF record. So the time, the
+ * number of lookups and the size of the answers of a check are limited.
+ */
+public final class ResolverLookups implements DnsLookups {
+  /** Timeout of one lookup. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  /**
+   * Time after which a check starts no more lookups, and waits for none. The command line waits
+   * longer.
+   */
+  private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(8);
+
+  /** Limit of different lookups. A cluster with a hundred sources needs a few hundred. */
+  static final int LOOKUPS_MAX = 1_000;
+
+  /** Heap use of the answers, which a check keeps, after which it starts no more lookups. */
+  private static final int ANSWER_BYTES_MAX = 2 << 20;
+
+  private final AtomicLong answerBytes = new AtomicLong();
+  private final DnsResolver dns;
+  private final Duration checkTimeout;
+  private final long deadlineNanoTime;
+  private final Map<Question, CompletableFuture<DnsResolver.Answer>> answers =
+      new ConcurrentHashMap<>();
+
+  private record Question(String name, RecordType type) {}
+
+  public ResolverLookups(DnsResolver dns) {
+    this(dns, CHECK_TIMEOUT);
+  }
+
+  ResolverLookups(DnsResolver dns, Duration checkTimeout) {
+    this.dns = dns;
+    this.checkTimeout = checkTimeout;
+    this.deadlineNanoTime = System.nanoTime() + checkTimeout.toNanos();
+  }
+
+  @Override
+  public List<String> lookup(String name, RecordType type) throws DnsFailureException {
+    return switch (answer(name, type)) {
+      case DnsResolver.Answer.Found found ->
+          found.records().stream()
+              .sorted(Comparator.comparingInt(ResolverLookups::preference))
+              .map(ResolverLookups::text)
+              .toList();
+      case DnsResolver.Answer.NoData _, DnsResolver.Answer.NoName _ -> List.of();
+      case DnsResolver.Answer.Failed _ ->
+          throw new DnsFailureException("the lookup of " + name + " failed");
+    };
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // See the comment at the call.
+  private DnsResolver.Answer answer(String name, RecordType type) throws DnsFailureException {
+    Question question = new Question(name, type);
+    if (answers.size() >= LOOKUPS_MAX && !answers.containsKey(question)) {
+      throw new DnsFailureException(
+          "the check needs more than " + LOOKUPS_MAX + " DNS lookups, and ended before " + name);
+    }
+    if (answerBytes.get() > ANSWER_BYTES_MAX && !answers.containsKey(question)) {
+      throw new DnsFailureException(
+          "the DNS answers are too large, so the check ended before " + name);
+    }
+    // A known answer needs no wait, and the virtual thread would keep its carrier for all sources.
+    Thread.yield();
+    long leftNanos = deadlineNanoTime - System.nanoTime();
+    if (leftNanos <= 0) {
+      throw new DnsFailureException(
+          "the check took longer than "
+              + checkTimeout.toSeconds()
+              + " s, and ended before "
+              + name);
+    }
+    long timeoutNanos = Math.min(leftNanos, TIMEOUT.toNanos());
+    try {
+      return answers
+          .computeIfAbsent(
+              question,
+              _ -> dns.lookupAgain(name, Type.value(type.name())).thenApply(this::counted))
+          .get(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      throw new DnsFailureException(
+          "no answer for " + name + " within " + Duration.ofNanos(timeoutNanos).toMillis() + " ms");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new DnsFailureException("the lookup of " + name + " was interrupted");
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("lookups never fail with an exception", e);
+    }
+  }
+
+  private DnsResolver.Answer counted(DnsResolver.Answer answer) {
+    answerBytes.addAndGet(DnsResolver.heapBytes(answer));
+    return answer;
+  }
+
+  private static int preference(Record record) {
+    return record instanceof MXRecord mx ? mx.getPriority() : 0;
+  }
+
+  private static String text(Record record) {
+    return switch (record) {
+      case ARecord a -> a.getAddress().getHostAddress();
+      case AAAARecord aaaa -> aaaa.getAddress().getHostAddress();
+      case MXRecord mx -> text(mx.getTarget());
+      case PTRRecord ptr -> text(ptr.getTarget());
+      case TXTRecord txt -> text(txt);
+      default -> throw new IllegalArgumentException("unexpected record " + record);
+    };
+  }
+
+  /** Returns a host name; empty for the root, which is the target of a null MX (RFC 7505). */
+  private static String text(Name name) {
+    return name.equals(Name.root) ? "" : AsciiCase.lower(name.toString(true));
+  }
+
+  /** Returns the strings of a record without separators (RFC 7208 3.3). */
+  private static String text(TXTRecord record) {
+    StringBuilder text = new StringBuilder();
+    for (byte[] part : record.getStringsAsByteArrays()) {
+      text.append(new String(part, StandardCharsets.ISO_8859_1));
+    }
+    return text.toString();
+  }
+}

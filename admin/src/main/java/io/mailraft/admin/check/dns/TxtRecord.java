@@ -1,0 +1,24 @@
+package io.mailraft.admin.check.dns;
+
+/** TXT records in the form of zone files. */
+public final class TxtRecord {
+  /** Limit of one string (RFC 1035 3.3). Receivers join the strings of a record. */
+  private static final int STRING_CHARS_MAX = 255;
+
+  private TxtRecord() {}
+
+  /**
+   * Returns a record. A long text is split into several strings.
+   *
+   * @param name name of the record, without a dot at its end
+   * @param text ASCII text without quotes
+   */
+  public static String of(String name, String text) {
+    StringBuilder record = new StringBuilder(name).append(". TXT");
+    for (int from = 0; from < text.length(); from += STRING_CHARS_MAX) {
+      int end = Math.min(text.length(), from + STRING_CHARS_MAX);
+      record.append(" \"").append(text, from, end).append('"');
+    }
+    return record.toString();
+  }
+}

@@ -1,0 +1,83 @@
+package io.mailraft.admin.diagnose;
+
+import io.grpc.Status;
+import io.mailraft.admin.call.ErrorStatus;
+import io.mailraft.admin.check.DomainCheck;
+import io.mailraft.admin.check.Finding;
+import io.mailraft.api.admin.CheckDomainRequest;
+import io.mailraft.api.admin.CheckDomainResponse;
+import io.mailraft.api.admin.CheckFinding;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.mail.header.HeaderList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/** RPC that checks a sender domain. */
+public final class CheckRpc {
+  /** Limit of the header section. Each of its lines costs several objects. */
+  private static final int HEADER_BYTES_MAX = 256 << 10;
+
+  /** Limit of concurrent checks. Each can keep some MiB of DNS answers. */
+  private static final int CHECKS_MAX = 8;
+
+  private final Semaphore checks = new Semaphore(CHECKS_MAX);
+  private final DomainCheck check;
+
+  public CheckRpc(DomainCheck check) {
+    this.check = check;
+  }
+
+  /**
+   * Checks a domain.
+   *
+   * @throws IllegalArgumentException if the name is not a domain, or the header is too large
+   */
+  public CheckDomainResponse handle(CheckDomainRequest request) {
+    String domain =
+        DomainName.of(request.getDomain())
+            .filter(name -> name.indexOf('.') > 0)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "'" + request.getDomain() + "' is not a domain such as example.com"));
+    if (request.getHeader().size() > HEADER_BYTES_MAX) {
+      throw new IllegalArgumentException(
+          "header: %d bytes; expected at most %d"
+              .formatted(request.getHeader().size(), HEADER_BYTES_MAX));
+    }
+    byte[] header = request.getHeader().toByteArray();
+    List<Finding> findings =
+        limited(
+            domain,
+            header.length == 0
+                ? Optional.empty()
+                : Optional.of(HeaderList.parse(header, header.length)));
+    CheckDomainResponse.Builder response =
+        CheckDomainResponse.newBuilder().setDomain(domain).setFailed(DomainCheck.failed(findings));
+    for (Finding finding : findings) {
+      response.addFindings(
+          CheckFinding.newBuilder()
+              .setStatus(finding.status().name().toLowerCase(Locale.ROOT))
+              .setTopic(finding.topic())
+              .setText(finding.text())
+              .setConsequence(finding.consequence())
+              .setRemedy(finding.remedy().orElse("")));
+    }
+    return response.build();
+  }
+
+  private List<Finding> limited(String domain, Optional<HeaderList> header) {
+    if (!checks.tryAcquire()) {
+      throw ErrorStatus.error(
+          Status.RESOURCE_EXHAUSTED,
+          "this node checks " + CHECKS_MAX + " domains already; try again later");
+    }
+    try {
+      return check.check(domain, header);
+    } finally {
+      checks.release();
+    }
+  }
+}

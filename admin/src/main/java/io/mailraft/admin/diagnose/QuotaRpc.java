@@ -1,0 +1,70 @@
+package io.mailraft.admin.diagnose;
+
+import io.mailraft.api.admin.QuotaRequest;
+import io.mailraft.api.admin.QuotaResponse;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.grants.QuotaCounter;
+import io.mailraft.queue.grants.QuotaTable;
+import io.mailraft.queue.grants.QuotaUsage;
+import java.time.InstantSource;
+import java.util.List;
+
+/** Handler of {@code mailraft quota}: the use of quotas, from the replica of this node. */
+public final class QuotaRpc {
+  private static final int USAGES_MAX = 1000;
+  private static final int NAME_CHARS_MAX = 256;
+
+  private final Queue queue;
+  private final InstantSource clock;
+
+  public QuotaRpc(Queue queue, InstantSource clock) {
+    this.queue = queue;
+    this.clock = clock;
+  }
+
+  /**
+   * Returns the use of quotas.
+   *
+   * @throws IllegalArgumentException if the name is neither an account nor a domain
+   */
+  public QuotaResponse handle(QuotaRequest request) {
+    String name = request.getName();
+    if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
+      throw new IllegalArgumentException(
+          "invalid name: an account or sender domain has at most "
+              + NAME_CHARS_MAX
+              + " visible characters");
+    }
+    Quotas quotas =
+        queue
+            .assignment()
+            .map(NodeAssignment::settings)
+            .map(ClusterDocumentSettings::quotas)
+            .orElse(Quotas.NONE);
+    QuotaTable table = queue.control().quotas();
+    long now = clock.millis();
+    List<QuotaUsage> usages =
+        name.isEmpty()
+            ? QuotaUsage.all(table, quotas, now, USAGES_MAX + 1)
+            : QuotaUsage.of(table, quotas, name, now);
+    QuotaResponse.Builder response =
+        QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);
+    usages.stream()
+        .limit(USAGES_MAX)
+        .forEach(
+            usage ->
+                response.addUses(
+                    io.mailraft.api.admin.QuotaUse.newBuilder()
+                        .setScope(QuotaCounter.word(usage.counter().scope()))
+                        .setName(usage.counter().key())
+                        .setUnit(QuotaCounter.word(usage.counter().unit()))
+                        .setPeriod(QuotaCounter.word(usage.counter().period()))
+                        .setLimit(usage.limit())
+                        .setUsed(usage.used())
+                        .setUntilMillis(usage.untilMillis())));
+    return response.build();
+  }
+}

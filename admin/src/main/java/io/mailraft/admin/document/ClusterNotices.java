@@ -1,0 +1,100 @@
+package io.mailraft.admin.document;
+
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.raft.member.Member;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Notices to operators about the cluster, for example that a node must be upgraded. */
+public final class ClusterNotices {
+  private final String version;
+  private final Queue queue;
+
+  /**
+   * @param version version of this node
+   */
+  public ClusterNotices(String version, Queue queue) {
+    this.version = version;
+    this.queue = queue;
+  }
+
+  /** Returns the present notices. */
+  public List<String> list() {
+    List<String> all = new ArrayList<>();
+    String olderNodes = queue.olderNodes();
+    if (!olderNodes.isEmpty()) {
+      all.add(
+          "new features of version "
+              + version
+              + " are disabled until these nodes are upgraded: "
+              + olderNodes);
+    }
+    queue
+        .assignment()
+        .map(NodeAssignment::notUnderstood)
+        .filter(problems -> !problems.isEmpty())
+        .ifPresent(
+            problems ->
+                all.add(
+                    "this node does not support all settings of the cluster document and does not"
+                        + " deliver for the zones that use them; upgrade this node: "
+                        + problems));
+    for (Member member : queue.members().present()) {
+      String obstacle = queue.members().obstacle(member.name());
+      if (member.state() != Member.State.ACTIVE && !obstacle.isEmpty()) {
+        all.add(
+            "node "
+                + member.name()
+                + (member.state() == Member.State.JOINING ? " joins" : " leaves")
+                + " the cluster and waits: "
+                + obstacle);
+      }
+    }
+    sharedPools().ifPresent(all::add);
+    queue
+        .assignment()
+        .map(NodeAssignment::settings)
+        .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));
+    queue
+        .documentConfirmation()
+        .pending()
+        .map(
+            pending -> DocumentRpcs.describe(pending) + "; to keep it, run mailraft config confirm")
+        .ifPresent(all::add);
+    return all;
+  }
+
+  /**
+   * Returns a warning if zones without a pool still use the addresses of pools, as in a document
+   * that was applied by an older version.
+   */
+  private Optional<String> sharedPools() {
+    ClusterState cluster = queue.cluster();
+    Optional<ClusterDocumentSettings> document = queue.assignment().map(NodeAssignment::settings);
+    if (document.isEmpty() || cluster.document().exclusivePools()) {
+      return Optional.empty();
+    }
+    List<String> without =
+        document.get().zones().values().stream()
+            .filter(zone -> zone.pool().sources().isEmpty())
+            .map(ZoneConfig::name)
+            .toList();
+    if (without.isEmpty() || without.size() == document.get().zones().size()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "zones without a pool ("
+            + String.join(", ", without)
+            + ") also send from addresses of pools; this ends with the first \"mailraft config"
+            + " apply\" after all nodes are upgraded"
+            + ChangeSafety.unserved(document.get(), cluster).stream()
+                .map(problem -> "; then " + problem)
+                .collect(Collectors.joining()));
+  }
+}

@@ -1,0 +1,499 @@
+package io.mailraft.admin.document;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.mailraft.admin.call.Caller;
+import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.ConfirmDocumentResponse;
+import io.mailraft.api.admin.DocumentHistoryResponse;
+import io.mailraft.api.admin.DocumentVersion;
+import io.mailraft.api.admin.GetDocumentRequest;
+import io.mailraft.api.admin.GetDocumentResponse;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.document.HiddenCredentials;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.value.Durations;
+import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.queue.control.ClusterDocument;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.DocumentHistory;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.ClusterDocuments;
+import io.mailraft.queue.operation.DocumentConfirmation;
+import io.mailraft.queue.shard.row.DeliveryCounts;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Calls of the admin API for the cluster document. Errors are gRPC statuses. */
+public final class DocumentRpcs {
+  private static final Logger LOG = LoggerFactory.getLogger(DocumentRpcs.class);
+  private static final int AUTHOR_CHARS_MAX = 200;
+  private static final int COMMENT_CHARS_MAX = 1000;
+  private static final int NAME_CHARS_MAX = 1000;
+
+  /** Limit of an error description, which is sent in a response header. */
+  private static final int DESCRIPTION_CHARS_MAX = 20_000;
+
+  /** Longer than a change takes. */
+  private static final Duration CONFIRM_MIN = Duration.ofSeconds(30);
+
+  private static final Duration CONFIRM_MAX = Duration.ofDays(7);
+  private static final int DIFF_CHARS_MAX = 1 << 20;
+
+  /** Shorter than the timeout of clients. Covers one election. */
+  private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(8);
+
+  /** Time for this replica to reach the version that the author has seen on another node. */
+  private static final Duration LAG_MAX = Duration.ofSeconds(3);
+
+  /**
+   * Attempts if concurrent changes replace the document and the author expects no specific version.
+   */
+  private static final int TRIES_MAX = 5;
+
+  private final ClusterDocuments documents;
+  private final Supplier<Map<String, DeliveryCounts>> openDeliveries;
+  private final Supplier<ClusterState> cluster;
+  private final DocumentConfirmation confirmation;
+  private final Predicate<String> secretExists;
+  private final HeldMail heldMail;
+
+  /** Mail that waits for an order of an operator. */
+  @FunctionalInterface
+  public interface HeldMail {
+    /** Moves the held mail of removed zones to another zone. */
+    void move(List<String> removedZones, String zone, String author);
+  }
+
+  /**
+   * @param cluster returns the state of the cluster
+   * @param openDeliveries returns the number of open deliveries of each zone in the cluster
+   * @param secretExists returns whether the cluster has a secret with this name
+   */
+  public DocumentRpcs(
+      ClusterDocuments documents,
+      Supplier<Map<String, DeliveryCounts>> openDeliveries,
+      Supplier<ClusterState> cluster,
+      DocumentConfirmation confirmation,
+      Predicate<String> secretExists,
+      HeldMail heldMail) {
+    this.heldMail = heldMail;
+    this.secretExists = secretExists;
+    this.confirmation = confirmation;
+    this.cluster = cluster;
+    this.documents = documents;
+    this.openDeliveries = openDeliveries;
+  }
+
+  /** Validates a document and applies it as the next version. */
+  public ApplyDocumentResponse apply(ApplyDocumentRequest request) {
+    String name = request.getName().isEmpty() ? "cluster document" : request.getName();
+    checkText("name", name, 1, NAME_CHARS_MAX);
+    checkText("author", request.getAuthor(), 1, AUTHOR_CHARS_MAX);
+    checkText("comment", request.getComment(), 0, COMMENT_CHARS_MAX);
+    ClusterDocumentYaml.Parsed next;
+    try {
+      next =
+          ComputePool.SHARED.run(
+              "cluster document", () -> ClusterDocumentYaml.read(request.getYaml(), name));
+    } catch (ConfigException e) {
+      throw error(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+    }
+    if (next.isEmpty()) {
+      // Perhaps the output of a command that failed.
+      throw error(
+          Status.INVALID_ARGUMENT,
+          name + ":1: the document is empty; to remove all settings, write zones: {}");
+    }
+    ComputePool.SHARED
+        .run("script", () -> ScriptRpc.problem(next.settings()))
+        .ifPresent(
+            problem -> {
+              throw error(Status.INVALID_ARGUMENT, problem);
+            });
+    Optional<Duration> confirm = confirmWithin(request);
+    OptionalLong expected = expected(request, next);
+    try {
+      for (int tries = 0; tries < TRIES_MAX; tries++) {
+        Optional<ApplyDocumentResponse> answer = tryApply(request, next, expected, confirm);
+        if (answer.isPresent()) {
+          return answer.get();
+        }
+      }
+    } catch (QueueException e) {
+      if (e.reason() == QueueException.Reason.INVALID) {
+        throw error(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+      }
+      if (e.reason() == QueueException.Reason.OLDER_NODE) {
+        throw error(Status.FAILED_PRECONDITION, String.valueOf(e.getMessage()));
+      }
+      throw error(
+          Status.UNAVAILABLE,
+          "the result is unknown; check with mailraft config history: " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw error(Status.UNAVAILABLE, "this node is stopping");
+    }
+    throw error(
+        Status.ABORTED,
+        "nothing was changed: other changes replaced the cluster document at the same time; try"
+            + " again");
+  }
+
+  /**
+   * Tries to replace the current version.
+   *
+   * @return empty if another change came first and the author expects no specific version
+   */
+  private Optional<ApplyDocumentResponse> tryApply(
+      ApplyDocumentRequest request,
+      ClusterDocumentYaml.Parsed next,
+      OptionalLong expected,
+      Optional<Duration> confirm)
+      throws QueueException, InterruptedException {
+    if (expected.isPresent() && !documents.await(expected.getAsLong(), LAG_MAX)) {
+      LOG.info("cluster document version not found version={}", expected.getAsLong());
+    }
+    ClusterDocument present = documents.present();
+    boolean conflicts = expected.isPresent() && expected.getAsLong() != present.version();
+    // A client that got no answer repeats its request. The document can then be in force already.
+    boolean repeated =
+        conflicts
+            && Long.compareUnsigned(expected.getAsLong(), present.version()) < 0
+            && DocumentDiff.same(present.yaml(), next.body());
+    if (conflicts && !repeated) {
+      throw conflict(expected.getAsLong(), present);
+    }
+    Map<String, String> reroutes = reroutes(request, next, present);
+    long nextVersion = present.version() + 1;
+    // Also if the text is the same, a new version reserves the addresses of pools.
+    boolean reservesPools = !present.exclusivePools() && cluster.get().level() > 0;
+    boolean changed =
+        !DocumentDiff.same(present.yaml(), next.body())
+            || !reroutes.equals(present.reroutes())
+            || reservesPools;
+    if (changed && repeated) {
+      throw conflict(expected.getAsLong(), present);
+    }
+    if (changed) {
+      checkNotPending(next.body());
+    }
+    if (changed && !request.getForce()) {
+      List<String> objections =
+          new ArrayList<>(
+              ChangeSafety.missingSecrets(settings(present), next.settings(), secretExists));
+      objections.addAll(ChangeSafety.refusedWebhooks(settings(present), next.settings()));
+      ChangeSafety.objection(zones(present), settings(present), next.settings(), cluster.get())
+          .ifPresent(objections::add);
+      if (!objections.isEmpty()) {
+        throw error(
+            Status.FAILED_PRECONDITION,
+            "nothing was changed; to apply the document anyway, use --force:\n"
+                + String.join("\n", objections));
+      }
+    }
+    ApplyDocumentResponse.Builder answer =
+        ApplyDocumentResponse.newBuilder()
+            .setVersion(changed ? nextVersion : present.version())
+            .setPreviousVersion(present.version())
+            .setChanged(changed)
+            .setDryRun(request.getDryRun())
+            .setDiff(
+                DocumentDiff.between(
+                    title(present.version()),
+                    present.yaml(),
+                    title(nextVersion),
+                    next.body(),
+                    DIFF_CHARS_MAX))
+            .putAllReroutes(reroutes)
+            .addAllWarnings(ChangeSafety.unowned(next.settings(), cluster.get()));
+    ClusterDocuments.Change change =
+        new ClusterDocuments.Change(
+            present.version(), next.body(), request.getAuthor(), request.getComment(), reroutes);
+    if (changed && request.getDryRun()) {
+      documents.check(change);
+    } else if (changed) {
+      if (confirm.isPresent()) {
+        confirmation.begin(change, confirm.get());
+      }
+      OptionalLong version = documents.replace(change, APPLY_TIMEOUT);
+      confirmation
+          .pending()
+          .ifPresent(pending -> answer.setConfirmUntilMillis(pending.untilMillis()));
+      if (version.isEmpty() && expected.isPresent()) {
+        throw conflict(expected.getAsLong(), documents.present());
+      }
+      if (version.isEmpty()) {
+        return Optional.empty();
+      }
+      LOG.info(
+          "cluster document replaced version={} author=\"{}\"",
+          version.getAsLong(),
+          request.getAuthor());
+      moveHeldMail(reroutes, request.getAuthor());
+    }
+    return Optional.of(answer.build());
+  }
+
+  /** Moves held mail at once, so that lists and filters do not show removed zones. */
+  private void moveHeldMail(Map<String, String> reroutes, String author) {
+    Map<String, DeliveryCounts> counts = openDeliveries.get();
+    reroutes.keySet().stream()
+        .filter(zone -> counts.getOrDefault(zone, DeliveryCounts.ZERO).held() > 0)
+        .collect(Collectors.groupingBy(reroutes::get))
+        .forEach((target, removed) -> heldMail.move(removed, target, author));
+  }
+
+  private static Optional<Duration> confirmWithin(ApplyDocumentRequest request) {
+    if (request.getConfirm().isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      Duration within = Durations.parse(request.getConfirm());
+      if (within.compareTo(CONFIRM_MIN) >= 0 && within.compareTo(CONFIRM_MAX) <= 0) {
+        return Optional.of(within);
+      }
+      throw new IllegalArgumentException(
+          "%s is not in %s to %s"
+              .formatted(
+                  request.getConfirm(),
+                  Durations.format(CONFIRM_MIN),
+                  Durations.format(CONFIRM_MAX)));
+    } catch (IllegalArgumentException e) {
+      throw error(Status.INVALID_ARGUMENT, "confirm: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Refuses a change while the current version waits for its confirmation, unless the change
+   * restores the previous version. Otherwise the deadline would be lost.
+   */
+  private void checkNotPending(String next) {
+    Optional<DocumentConfirmation.Pending> pending = confirmation.pending();
+    boolean restores =
+        pending
+            .flatMap(found -> documents.version(found.previous()))
+            .filter(previous -> DocumentDiff.same(previous.yaml(), next))
+            .isPresent();
+    if (pending.isPresent() && !restores) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          "nothing was changed: "
+              + describe(pending.get())
+              + "; first run mailraft config confirm, or mailraft config rollback "
+              + pending.get().previous());
+    }
+  }
+
+  /** Describes a pending confirmation. */
+  static String describe(DocumentConfirmation.Pending pending) {
+    return "version %d of the cluster document waits for its confirmation; without it, version %d returns at %s"
+        .formatted(
+            pending.version(),
+            pending.previous(),
+            Instant.ofEpochMilli(pending.untilMillis()).truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  /** Keeps the current version, which waits for its confirmation. */
+  public ConfirmDocumentResponse confirm() {
+    try {
+      DocumentConfirmation.Pending confirmed =
+          confirmation
+              .confirm()
+              .orElseThrow(
+                  () ->
+                      error(
+                          Status.FAILED_PRECONDITION,
+                          "no version of the cluster document waits for a confirmation; mailraft"
+                              + " config history shows whether it was rolled back"));
+      LOG.info("cluster document confirmed version={}", confirmed.version());
+      return ConfirmDocumentResponse.newBuilder().setVersion(confirmed.version()).build();
+    } catch (QueueException e) {
+      throw error(Status.UNAVAILABLE, "the result is unknown, try again: " + e.getMessage());
+    }
+  }
+
+  private static OptionalLong expected(
+      ApplyDocumentRequest request, ClusterDocumentYaml.Parsed next) {
+    long requested = request.getExpectedVersion();
+    if (requested == 0) {
+      return next.version();
+    }
+    if (next.version().isPresent() && next.version().getAsLong() != requested) {
+      throw error(
+          Status.INVALID_ARGUMENT,
+          "the document is based on version %d, but the request expects version %s"
+              .formatted(next.version().getAsLong(), Long.toUnsignedString(requested)));
+    }
+    return OptionalLong.of(requested);
+  }
+
+  private Map<String, String> reroutes(
+      ApplyDocumentRequest request, ClusterDocumentYaml.Parsed next, ClusterDocument present) {
+    try {
+      return new ReroutePlan(
+              request.getReroutesMap(),
+              zones(present),
+              next.settings().zones().keySet(),
+              openDeliveries.get())
+          .after(present.reroutes());
+    } catch (IllegalArgumentException e) {
+      throw error(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+    } catch (ReroutePlan.HeldMailException e) {
+      throw error(Status.FAILED_PRECONDITION, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Returns the zones of a stored document. If the document is invalid, returns all zones with open
+   * deliveries, so that all of them are checked.
+   */
+  private Set<String> zones(ClusterDocument document) {
+    return settings(document)
+        .map(settings -> settings.zones().keySet())
+        .orElseGet(() -> openDeliveries.get().keySet());
+  }
+
+  /** Returns the settings of a stored document; empty if the document is invalid. */
+  private static Optional<ClusterDocumentSettings> settings(ClusterDocument document) {
+    try {
+      return Optional.of(ClusterDocumentYaml.parse(document.yaml(), title(document.version())));
+    } catch (ConfigException e) {
+      LOG.warn("cannot parse cluster document version={}", document.version(), e);
+      return Optional.empty();
+    }
+  }
+
+  private StatusRuntimeException conflict(long expected, ClusterDocument present) {
+    String state =
+        "nothing was changed: the cluster document is at version "
+            + present.version()
+            + (present.version() == 0 ? "" : ", by " + present.author())
+            + ", but the change is based on version "
+            + Long.toUnsignedString(expected);
+    if (Long.compareUnsigned(expected, present.version()) > 0) {
+      return error(Status.ABORTED, state + ", which does not exist in this cluster");
+    }
+    String advice = "get the current version and repeat the change there";
+    return documents
+        .version(expected)
+        .map(
+            base ->
+                error(
+                    Status.ABORTED,
+                    state
+                        + ".\nIf your document contains the following changes, set its version to "
+                        + present.version()
+                        + ". Otherwise "
+                        + advice
+                        + ":\n"
+                        + DocumentDiff.between(
+                            title(expected),
+                            base.yaml(),
+                            title(present.version()),
+                            present.yaml(),
+                            DIFF_CHARS_MAX)))
+        .orElseGet(() -> error(Status.ABORTED, state + ", which is no longer stored; " + advice));
+  }
+
+  /** Returns a version of the document, by default the current one. */
+  public GetDocumentResponse get(GetDocumentRequest request, Caller caller) {
+    long requested = request.getVersion();
+    ClusterDocument document =
+        requested == 0
+            ? documents.present()
+            : documents
+                .version(requested)
+                .orElseThrow(
+                    () ->
+                        error(
+                            Status.NOT_FOUND,
+                            "cluster document %s not found; available versions: %s"
+                                .formatted(Long.toUnsignedString(requested), availableVersions())));
+    if (document.version() == 0) {
+      throw error(
+          Status.NOT_FOUND,
+          "this cluster has no document yet; create one with mailraft config apply");
+    }
+    String yaml =
+        caller.seesCredentials()
+            ? document.yaml()
+            : ComputePool.SHARED.run(
+                "hiding credentials", () -> HiddenCredentials.document(document.yaml()));
+    return GetDocumentResponse.newBuilder()
+        .setVersion(document.version())
+        .setYaml(
+            request.getWithVersion()
+                ? ClusterDocumentYaml.withVersion(yaml, document.version())
+                : yaml)
+        .setAuthor(document.author())
+        .setStampMillis(document.stampMillis())
+        .setComment(document.comment())
+        .putAllReroutes(document.reroutes())
+        .setConfirmUntilMillis(
+            confirmation
+                .pending()
+                .filter(pending -> pending.version() == document.version())
+                .map(DocumentConfirmation.Pending::untilMillis)
+                .orElse(0L))
+        .build();
+  }
+
+  private String availableVersions() {
+    var versions = documents.versions();
+    return versions.isEmpty()
+        ? "none"
+        : versions.getLast().version() + " to " + versions.getFirst().version();
+  }
+
+  /** Returns all stored versions. */
+  public DocumentHistoryResponse history() {
+    DocumentHistoryResponse.Builder answer = DocumentHistoryResponse.newBuilder();
+    for (DocumentHistory.Version version : documents.versions()) {
+      answer.addVersions(
+          DocumentVersion.newBuilder()
+              .setVersion(version.version())
+              .setAuthor(version.author())
+              .setStampMillis(version.stampMillis())
+              .setComment(version.comment())
+              .setYamlBytes(version.yamlBytes()));
+    }
+    return answer.build();
+  }
+
+  private static String title(long version) {
+    return "cluster document " + version;
+  }
+
+  private static void checkText(String field, String text, int min, int max) {
+    if (text.length() < min || text.length() > max) {
+      throw error(
+          Status.INVALID_ARGUMENT,
+          "%s: %d characters; expected %d to %d".formatted(field, text.length(), min, max));
+    }
+    if (text.chars().anyMatch(Character::isISOControl)) {
+      throw error(Status.INVALID_ARGUMENT, field + ": must not contain control characters");
+    }
+  }
+
+  private static StatusRuntimeException error(Status status, String text) {
+    return status
+        .withDescription(
+            DocumentDiff.truncate(text.lines().toList(), DESCRIPTION_CHARS_MAX).stripTrailing())
+        .asRuntimeException();
+  }
+}

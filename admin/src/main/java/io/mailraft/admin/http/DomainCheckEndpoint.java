@@ -1,0 +1,102 @@
+package io.mailraft.admin.http;
+
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.admin.check.DomainCheck;
+import io.mailraft.admin.check.Finding;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.server.RequestLimiter;
+import io.mailraft.ingress.http.submission.SubmissionEndpoints;
+import io.mailraft.ingress.http.v1.ProblemDetails;
+import io.mailraft.ingress.http.v1.QueryParameters;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** GET /v1/domains/{domain}/check: checks a sender domain against the requirements of receivers. */
+public final class DomainCheckEndpoint implements BlockingCalls.Call {
+  /** Limit of concurrent checks. A check can need many DNS lookups. */
+  private static final int CONCURRENT_MAX = 8;
+
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
+
+  private final DomainCheck check;
+  private final RequestLimiter limiter = new RequestLimiter(CONCURRENT_MAX);
+
+  private DomainCheckEndpoint(DomainCheck check) {
+    this.check = check;
+  }
+
+  /** Registers the call with a server. */
+  public static void register(ServerBuilder server, SubmissionEndpoints shared, DomainCheck check) {
+    server
+        .route()
+        .get("/v1/domains/{domain}/check")
+        .build(
+            shared.service(
+                AccessRight.READ, new DomainCheckEndpoint(check), ProblemDetails.FORMAT));
+  }
+
+  @Override
+  public void serve(HttpCall exchange) throws IOException {
+    QueryParameters.of(exchange);
+    String text = exchange.path("domain");
+    String domain =
+        DomainName.of(text)
+            .filter(name -> name.indexOf('.') > 0)
+            .orElseThrow(
+                () ->
+                    new JsonInputException(
+                        Fault.INVALID_PARAMETER,
+                        JsonInputException.quoted(text) + " is not a domain such as example.com"));
+    List<Finding> findings = limited(exchange.clientName(), domain);
+    exchange.json(
+        HttpStatus.OK,
+        json -> {
+          json.writeStartObject();
+          json.writeStringField("domain", domain);
+          json.writeBooleanField("failed", DomainCheck.failed(findings));
+          json.writeArrayFieldStart("checks");
+          for (Finding finding : findings) {
+            json.writeStartObject();
+            json.writeStringField("status", finding.status().name().toLowerCase(Locale.ROOT));
+            json.writeStringField("topic", finding.topic());
+            json.writeStringField("text", finding.text());
+            if (!finding.consequence().isEmpty()) {
+              json.writeStringField("consequence", finding.consequence());
+            }
+            if (finding.remedy().isPresent()) {
+              json.writeStringField("remedy", finding.remedy().get());
+            }
+            json.writeEndObject();
+          }
+          json.writeEndArray();
+          json.writeEndObject();
+        });
+  }
+
+  private List<Finding> limited(String client, String domain) throws ApiException {
+    RequestLimiter.Permit permit = limiter.acquire(client);
+    if (permit != RequestLimiter.Permit.ACQUIRED) {
+      boolean ofClient = permit == RequestLimiter.Permit.CLIENT_LIMIT_REACHED;
+      throw new ApiException(
+          ofClient ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.SERVICE_UNAVAILABLE,
+          ofClient ? "TooManyRequests" : "Busy",
+          "too many concurrent domain checks; try again later",
+          Optional.of(RETRY_AFTER));
+    }
+    try {
+      return check.check(domain, Optional.empty());
+    } finally {
+      limiter.release(client);
+    }
+  }
+}

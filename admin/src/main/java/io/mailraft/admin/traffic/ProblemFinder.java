@@ -1,0 +1,433 @@
+package io.mailraft.admin.traffic;
+
+import io.mailraft.admin.call.NodeQuestions;
+import io.mailraft.admin.check.DomainMonitor;
+import io.mailraft.api.admin.ListProblemsResponse;
+import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.Selection;
+import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.stored.StoredWebhook;
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.feedback.webhook.WebhookControl;
+import io.mailraft.feedback.webhook.WebhookResponse;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.control.Suspension;
+import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.model.GroupState;
+import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.selection.QueueTally;
+import io.mailraft.queue.selection.QueueTally.By;
+import io.mailraft.queue.shard.row.DeliveryCounts;
+import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.queue.traffic.TrafficHistory.LastResults;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Finds what prevents or delays mail now. */
+final class ProblemFinder {
+  private static final String CRITICAL = "critical";
+  private static final String WARNING = "warning";
+  private static final String INFO = "info";
+  private static final List<String> SEVERITIES = List.of(CRITICAL, WARNING, INFO);
+
+  /** Maximum number of sites and of failed domains. The most important ones are listed. */
+  private static final int LISTED_MAX = 50;
+
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  /** Number of refused deliveries from which a site is listed. */
+  private static final int REFUSED_MIN = 5;
+
+  /** Time after which a site is listed only if mail waits for it. */
+  private static final Duration RECENT = Duration.ofMinutes(10);
+
+  /** The counts are those of the last scan, which the next call renews. */
+  private static final Duration COUNT_TIMEOUT = Duration.ofMillis(100);
+
+  private final Queue queue;
+  private final NodeQuestions nodes;
+  private final SiteList sites;
+  private final WebhookControl webhooks;
+  private final DomainMonitor domains;
+  private final Supplier<List<String>> notices;
+  private final InstantSource clock;
+
+  /**
+   * @param notices returns the notices of {@code mailraft status}, without those about webhooks
+   * @param clock wall clock, because the results have times of the log
+   */
+  ProblemFinder(
+      Queue queue,
+      NodeQuestions nodes,
+      SiteList sites,
+      WebhookControl webhooks,
+      DomainMonitor domains,
+      Supplier<List<String>> notices,
+      InstantSource clock) {
+    this.queue = queue;
+    this.nodes = nodes;
+    this.sites = sites;
+    this.webhooks = webhooks;
+    this.domains = domains;
+    this.notices = notices;
+    this.clock = clock;
+  }
+
+  /** Returns the problems, the most important ones first. */
+  ListProblemsResponse find() throws InterruptedException {
+    NodeQuestions.Answers answers = nodes.sites("");
+    Optional<QueueTally> tally = queue.scans().tally(Selection.getDefaultInstance(), COUNT_TIMEOUT);
+    List<Problem> problems = new ArrayList<>();
+    addGroups(problems);
+    addNodes(answers, problems);
+    addZones(problems);
+    addSites(answers, tally, problems);
+    tally.flatMap(ProblemFinder::unsigned).ifPresent(problems::add);
+    addActions(problems);
+    addSuspensions(tally, problems);
+    addDomains(problems);
+    addWebhooks(problems);
+    notices.get().forEach(notice -> problems.add(problem(INFO, "notice", notice, "", "").build()));
+    return ListProblemsResponse.newBuilder()
+        .addAllProblems(
+            problems.stream()
+                .sorted(
+                    Comparator.comparingInt(
+                            (Problem problem) -> SEVERITIES.indexOf(problem.getSeverity()))
+                        .thenComparing(Comparator.comparingLong(Problem::getDeliveries).reversed()))
+                .toList())
+        .build();
+  }
+
+  private static Problem.Builder problem(
+      String severity, String kind, String text, String cause, String remedy) {
+    return Problem.newBuilder()
+        .setSeverity(severity)
+        .setKind(kind)
+        .setText(text)
+        .setCause(cause)
+        .setRemedy(remedy);
+  }
+
+  private void addGroups(List<Problem> problems) {
+    String leaderless =
+        queue.groups().stream()
+            .filter(group -> group.leader().isEmpty())
+            .map(GroupState::name)
+            .collect(Collectors.joining(", "));
+    if (!leaderless.isEmpty()) {
+      List<String> unreachable = queue.health().unreachableNodes();
+      problems.add(
+          problem(
+                  CRITICAL,
+                  "no-majority",
+                  "No leader for " + leaderless + ", so no mail is accepted",
+                  unreachable.isEmpty()
+                      ? "an election is in progress"
+                      : "not reachable: " + String.join(", ", unreachable),
+                  "start the missing nodes; a majority must be running")
+              .build());
+    }
+  }
+
+  private static boolean isMajority(Problem problem) {
+    return problem.getKind().equals("no-majority");
+  }
+
+  private void addNodes(NodeQuestions.Answers answers, List<Problem> problems) {
+    boolean known = queue.groups().getFirst().leader().isPresent();
+    Set<String> live =
+        queue.cluster().nodes().values().stream()
+            .filter(NodeRecord::live)
+            .map(NodeRecord::name)
+            .collect(Collectors.toSet());
+    for (Member member : queue.members().present()) {
+      String node = member.name();
+      if (known && !live.contains(node)) {
+        problems.add(
+            problem(
+                    WARNING,
+                    "node-down",
+                    "Node " + node + " is down",
+                    "its lease has expired",
+                    "start it; if its disk is lost, run \"mailraft node rejoin\" there first")
+                .setNode(node)
+                .build());
+      } else if (answers.missing().contains(node)) {
+        problems.add(
+            problem(
+                    WARNING,
+                    "node-not-ready",
+                    "Node " + node + " does not answer",
+                    "no answer within a second, or an older version",
+                    "check the node and its network; upgrade it if its version is older")
+                .setNode(node)
+                .build());
+      }
+    }
+    answers
+        .sites()
+        .forEach(
+            (node, answer) -> {
+              String reason = answer.getNotReady();
+              if (answer.getDiskFull()) {
+                problems.add(
+                    problem(
+                            answers.byNode().size() > 1 ? WARNING : CRITICAL,
+                            "disk-full",
+                            "Node " + node + " accepts no mail, because its disk is nearly full",
+                            reason,
+                            "free disk space there, or lower queue.minFreeBytes")
+                        .setNode(node)
+                        .build());
+              } else if (!reason.isEmpty()
+                  && problems.stream().noneMatch(ProblemFinder::isMajority)) {
+                problems.add(
+                    problem(
+                            WARNING,
+                            "node-not-ready",
+                            "Node " + node + " is not ready",
+                            reason,
+                            "wait; if it lasts, see the log of the node")
+                        .setNode(node)
+                        .build());
+              }
+            });
+  }
+
+  private void addZones(List<Problem> problems) {
+    Map<String, DeliveryCounts> counts = queue.zones();
+    Optional<NodeAssignment> assignment = queue.assignment();
+    Map<String, Set<String>> suspended =
+        assignment
+            .map(current -> current.assignments().zonesWithSuspendedSources())
+            .orElse(Map.of());
+    assignment
+        .map(NodeAssignment::unservedZones)
+        .orElse(Set.of())
+        .forEach(
+            zone ->
+                problems.add(
+                    unserved(zone, suspended.getOrDefault(zone, Set.of()))
+                        .setZone(zone)
+                        .setDeliveries(counts.getOrDefault(zone, DeliveryCounts.ZERO).total())
+                        .build()));
+  }
+
+  private static Problem.Builder unserved(String zone, Set<String> suspendedSources) {
+    if (suspendedSources.isEmpty()) {
+      return problem(
+          WARNING,
+          "zone-unserved",
+          "No live node can send mail of zone " + zone,
+          "the nodes with the addresses of its pool are down, or no node has them",
+          "start these nodes, or change the pool with \"mailraft config apply\"");
+    }
+    return problem(
+        WARNING,
+        "zone-unserved",
+        "No source can send mail of zone " + zone,
+        "suspended source " + String.join(", ", suspendedSources),
+        "mailraft resume --source " + suspendedSources.iterator().next() + " --reason TEXT");
+  }
+
+  /**
+   * A site that refuses mail.
+   *
+   * @param waiting open deliveries whose last attempt was refused there
+   */
+  private record RefusingSite(SiteView view, LastResults last, long waiting) {}
+
+  private void addSites(
+      NodeQuestions.Answers answers, Optional<QueueTally> tally, List<Problem> problems) {
+    long recentMillis = clock.millis() - RECENT.toMillis();
+    sites.views(answers, "", HOUR).stream()
+        .map(
+            view ->
+                new RefusingSite(
+                    view,
+                    queue.traffic().lastResults(view.zone(), view.hosts()),
+                    view.hosts().stream()
+                        .mapToLong(host -> count(tally, By.SITE, view.zone(), host))
+                        .sum()))
+        .filter(site -> site.last().refused() >= REFUSED_MIN)
+        .filter(site -> site.last().refused() > site.last().delivered())
+        .filter(site -> site.last().lastMillis() >= recentMillis || site.waiting() > 0)
+        .sorted(Comparator.comparingLong((RefusingSite site) -> site.last().refused()).reversed())
+        .limit(LISTED_MAX)
+        .forEach(site -> problems.add(refusal(site)));
+  }
+
+  private static Problem refusal(RefusingSite site) {
+    SiteView view = site.view();
+    LastResults last = site.last();
+    String category =
+        view.refusals().entrySet().stream()
+            .filter(refusal -> !TrafficHistory.isIndividual(refusal.getKey()))
+            .max(Map.Entry.comparingByValue())
+            .map(refusal -> ReplyCategories.name(refusal.getKey()))
+            .orElse("");
+    String mail = " --zone " + view.zone() + " --site " + view.name();
+    return problem(
+            WARNING,
+            "site-refuses",
+            "%s refuses mail of zone %s%s: %d of the last %d deliveries failed"
+                .formatted(
+                    view.name(),
+                    view.zone(),
+                    last.source().isEmpty() ? "" : " from " + last.source(),
+                    last.refused(),
+                    last.refused() + last.delivered()),
+            category + ": " + view.lastRefusal(),
+            "see the conversation with \"mailraft trace "
+                + view.name()
+                + "\"; "
+                + (last.source().isEmpty()
+                    ? "keep only this mail back with \"mailraft message hold" + mail
+                    : "use other addresses for this mail with \"mailraft message move"
+                        + mail
+                        + " --source "
+                        + last.source()
+                        + " --to ZONE")
+                + " --reason TEXT\"")
+        .setSinceMillis(last.sinceMillis())
+        .setZone(view.zone())
+        .setSite(view.name())
+        .setSource(last.source())
+        .setDeliveries(site.waiting())
+        .build();
+  }
+
+  /** Returns the problem that mail waits because a node cannot sign it. */
+  private static Optional<Problem> unsigned(QueueTally tally) {
+    QueueTally.Group all = tally.total("", Optional.empty());
+    long waiting = all.refused(ReplyCategory.SIGNING_FAILED);
+    return waiting == 0
+        ? Optional.empty()
+        : Optional.of(
+            problem(
+                    WARNING,
+                    "signing-failed",
+                    "Mail waits because a node cannot use a DKIM key",
+                    all.reply(ReplyCategory.SIGNING_FAILED),
+                    "solve the cause; then \"mailraft message retry --category signing_failed --reason"
+                        + " TEXT\" sends the mail at once")
+                .setDeliveries(waiting)
+                .build());
+  }
+
+  /** Returns the number of open deliveries; 0 if they are not counted yet. */
+  private static long count(Optional<QueueTally> tally, By by, String zone, String name) {
+    return tally
+        .map(counted -> counted.groups(by, zone, Optional.empty()).get(name))
+        .map(QueueTally.Group::count)
+        .orElse(0L);
+  }
+
+  private void addActions(List<Problem> problems) {
+    for (ReceiverAction action : queue.actions().active()) {
+      boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
+      String target = paused ? "source " + action.source() : "mail";
+      problems.add(
+          problem(
+                  paused ? WARNING : INFO,
+                  paused ? "source-blocked" : "automatic-action",
+                  "Automatic action %s for %s to %s"
+                      .formatted(action.rule().action().id(), target, action.site()),
+                  action.reply(),
+                  "solve the cause with the receiver; then \"mailraft resume --site "
+                      + action.site()
+                      + " --reason TEXT\" ends the action early")
+              .setSinceMillis(action.sinceMillis())
+              .setZone(action.zone())
+              .setSite(action.site())
+              .setSource(action.source())
+              .build());
+    }
+  }
+
+  private void addSuspensions(Optional<QueueTally> tally, List<Problem> problems) {
+    Map<String, DeliveryCounts> zones = queue.zones();
+    queue
+        .suspensions()
+        .active()
+        .forEach(
+            (target, order) -> {
+              long waiting =
+                  switch (target.kind()) {
+                    case ZONE -> zones.getOrDefault(target.name(), DeliveryCounts.ZERO).total();
+                    case DOMAIN -> queue.browser().domain(target.name()).total();
+                    case SITE -> count(tally, By.SITE, "", target.name());
+                    case SOURCE -> count(tally, By.SOURCE, "", target.name());
+                    case ACCOUNT -> count(tally, By.ACCOUNT, "", target.name());
+                  };
+              problems.add(suspension(target, order, waiting));
+            });
+  }
+
+  private static Problem suspension(SuspensionTarget target, Suspension order, long waiting) {
+    String kind = target.kind().text();
+    Problem.Builder problem =
+        problem(
+                waiting > 0 ? WARNING : INFO,
+                "suspended",
+                "Delivery is suspended for " + target,
+                "by " + order.author() + ": " + order.reason(),
+                "mailraft resume --" + kind + " " + target.name() + " --reason TEXT")
+            .setSinceMillis(order.stampMillis())
+            .setDeliveries(waiting);
+    return switch (target.kind()) {
+      case ZONE -> problem.setZone(target.name()).build();
+      case DOMAIN -> problem.setDomain(target.name()).build();
+      case SITE -> problem.setSite(target.name()).build();
+      case SOURCE -> problem.setSource(target.name()).build();
+      case ACCOUNT -> problem.build();
+    };
+  }
+
+  private void addDomains(List<Problem> problems) {
+    for (String domain : domains.failed(LISTED_MAX)) {
+      problems.add(
+          problem(
+                  WARNING,
+                  "domain-check",
+                  "Sender domain " + domain + " has failed its daily check",
+                  "SPF, DKIM, DMARC or reverse DNS does not fit the mail of this cluster",
+                  "mailraft check " + domain)
+              .setDomain(domain)
+              .build());
+    }
+  }
+
+  private void addWebhooks(List<Problem> problems) {
+    for (WebhookControl.Status status : webhooks.list()) {
+      StoredWebhook state = status.state();
+      String name = status.endpoint().name();
+      if (status.disabled() || state.getFailures() > 0) {
+        problems.add(
+            problem(
+                    WARNING,
+                    "webhook",
+                    "Webhook " + name + (status.disabled() ? " is disabled" : " fails"),
+                    status.disabled()
+                        ? "its URL has answered 410"
+                        : WebhookResponse.withoutAnswer(state.getError()),
+                    "correct the application, then run \"mailraft webhook retry " + name + "\"")
+                .setSinceMillis(state.getFailingSinceMillis())
+                .build());
+      }
+    }
+  }
+}

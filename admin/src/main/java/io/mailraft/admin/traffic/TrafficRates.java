@@ -1,0 +1,121 @@
+package io.mailraft.admin.traffic;
+
+import io.mailraft.admin.call.NodeQuestions;
+import io.mailraft.api.admin.GetTrafficRequest;
+import io.mailraft.api.admin.GetTrafficResponse;
+import io.mailraft.api.admin.TrafficMinute;
+import io.mailraft.config.value.SitePattern;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.queue.traffic.TrafficHistory.Minute;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Results of deliveries by minute, for the cluster, a zone or a site. */
+final class TrafficRates {
+  private static final int MINUTES_DEFAULT = 60;
+
+  private final Queue queue;
+  private final NodeQuestions nodes;
+  private final SiteList sites;
+  private final InstantSource clock;
+
+  /**
+   * @param clock wall clock, because the results have times of the log
+   */
+  TrafficRates(Queue queue, NodeQuestions nodes, SiteList sites, InstantSource clock) {
+    this.queue = queue;
+    this.nodes = nodes;
+    this.sites = sites;
+    this.clock = clock;
+  }
+
+  /**
+   * Returns the minutes until now.
+   *
+   * @throws IllegalArgumentException if the number of minutes is invalid
+   */
+  GetTrafficResponse get(GetTrafficRequest request) {
+    if (request.getMinutes() < 0 || request.getMinutes() > TrafficHistory.MINUTES_MAX) {
+      throw new IllegalArgumentException("minutes: must be 1 to " + TrafficHistory.MINUTES_MAX);
+    }
+    int wanted = request.getMinutes() == 0 ? MINUTES_DEFAULT : request.getMinutes();
+    long first = TimeUnit.MILLISECONDS.toMinutes(clock.millis()) - TrafficHistory.MINUTES_MAX + 1;
+    List<Minute> day = day(request, first);
+    int skipped = TrafficHistory.MINUTES_MAX - wanted;
+    GetTrafficResponse.Builder response =
+        GetTrafficResponse.newBuilder()
+            .setFromMillis(TimeUnit.MINUTES.toMillis(first + skipped))
+            .setDay(sum(day))
+            .setLast(last(day.get(day.size() - 2), day.getLast()))
+            .setKnownSinceMillis(
+                Math.max(queue.traffic().sinceMillis(), TimeUnit.MINUTES.toMillis(first)));
+    day.stream().skip(skipped).map(TrafficRates::message).forEach(response::addMinutes);
+    return response.build();
+  }
+
+  private List<Minute> day(GetTrafficRequest request, long first) {
+    String zone = request.getZone();
+    if (request.getSite().isEmpty()) {
+      return queue
+          .traffic()
+          .minutes(
+              Optional.of(zone).filter(name -> !name.isEmpty()), first, TrafficHistory.MINUTES_MAX);
+    }
+    // The results name hosts, and a site can have several.
+    Set<String> hosts =
+        sites.views(nodes.sites(zone), zone, Duration.ofDays(1)).stream()
+            .filter(view -> view.isNamed(request.getSite()))
+            .flatMap(view -> view.hosts().stream())
+            .collect(Collectors.toSet());
+    return queue
+        .traffic()
+        .hostMinutes(
+            (ofZone, host) ->
+                (zone.isEmpty() || zone.equals(ofZone))
+                    && (hosts.contains(host) || SitePattern.matches(request.getSite(), host)),
+            first,
+            TrafficHistory.MINUTES_MAX);
+  }
+
+  /** Estimates the last 60 s, as if the results of the minute before were equally spread. */
+  private TrafficMinute last(Minute before, Minute current) {
+    double left = 1 - clock.millis() % 60_000 / 60_000.0;
+    return message(
+        new Minute(
+            current.accepted() + Math.round(before.accepted() * left),
+            current.delivered() + Math.round(before.delivered() * left),
+            current.deferred() + Math.round(before.deferred() * left),
+            current.bounced() + Math.round(before.bounced() * left),
+            before.incomplete() || current.incomplete()));
+  }
+
+  private static TrafficMinute sum(List<Minute> minutes) {
+    return message(
+        minutes.stream()
+            .reduce(
+                new Minute(0, 0, 0, 0, false),
+                (a, b) ->
+                    new Minute(
+                        a.accepted() + b.accepted(),
+                        a.delivered() + b.delivered(),
+                        a.deferred() + b.deferred(),
+                        a.bounced() + b.bounced(),
+                        a.incomplete() || b.incomplete())));
+  }
+
+  private static TrafficMinute message(Minute minute) {
+    return TrafficMinute.newBuilder()
+        .setAccepted(minute.accepted())
+        .setDelivered(minute.delivered())
+        .setDeferred(minute.deferred())
+        .setBounced(minute.bounced())
+        .setIncomplete(minute.incomplete())
+        .build();
+  }
+}

@@ -1,0 +1,101 @@
+package io.mailraft.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import io.mailraft.api.admin.AccessProto;
+import io.mailraft.api.admin.Role;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** Checks that clients of the last release can use the admin API, and that it states all roles. */
+class ApiCompatibilityTest {
+
+  /** Returns the changes that break clients of a release. */
+  private static List<String> problems(Map<String, String> released, Map<String, String> current) {
+    List<String> problems = new ArrayList<>();
+    released.forEach(
+        (name, value) -> {
+          String now = current.get(name);
+          if (now == null) {
+            problems.add("removed or renamed: " + name + " = " + value);
+          } else if (!now.equals(value)) {
+            problems.add("changed: " + name + " = " + value + " is now " + now);
+          }
+        });
+    return problems;
+  }
+
+  @Test
+  void clients_of_the_last_release_can_use_the_api() throws Exception {
+    Map<String, String> current = ApiListing.of(ApiListing.files());
+    // The next release keeps this file as admin-api.txt.
+    Files.write(
+        Files.createDirectories(Path.of("target")).resolve("admin-api.txt"),
+        current.entrySet().stream()
+            .map(entry -> entry.getKey() + " = " + entry.getValue())
+            .toList());
+    Map<String, String> released;
+    try (InputStream in = getClass().getResourceAsStream("admin-api.txt")) {
+      released =
+          new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8)
+              .lines()
+              .map(line -> line.split(" = ", 2))
+              .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+    }
+    List<String> problems = problems(released, current);
+    if (!problems.isEmpty()) {
+      fail(
+          "clients of the last release could not use the admin API; see docs/internals/format-changes.md:\n"
+              + String.join("\n", problems));
+    }
+    assertThat(released).isNotEmpty();
+  }
+
+  @Test
+  void changes_are_reported() {
+    assertThat(
+            problems(
+                Map.of(
+                    "field A.renumbered", "1 string",
+                    "field A.retyped", "2 uint32",
+                    "field A.same", "3 string",
+                    "method S.Gone", "A -> B"),
+                Map.of(
+                    "field A.renumbered", "4 string",
+                    "field A.retyped", "2 string",
+                    "field A.same", "3 string",
+                    "field A.added", "5 string")))
+        .containsExactlyInAnyOrder(
+            "changed: field A.renumbered = 1 string is now 4 string",
+            "changed: field A.retyped = 2 uint32 is now 2 string",
+            "removed or renamed: method S.Gone = A -> B");
+  }
+
+  @Test
+  void every_method_states_who_may_call_it() throws Exception {
+    List<MethodDescriptorProto> methods =
+        ApiListing.files().stream()
+            .map(FileDescriptorProto::getServiceList)
+            .flatMap(List::stream)
+            .flatMap(service -> service.getMethodList().stream())
+            .toList();
+    assertThat(methods)
+        .hasSizeGreaterThan(40)
+        .allSatisfy(
+            method ->
+                assertThat(method.getOptions().getExtension(AccessProto.access).getRole())
+                    .as(method.getName())
+                    .isNotIn(Role.ROLE_UNSPECIFIED, Role.UNRECOGNIZED));
+  }
+}

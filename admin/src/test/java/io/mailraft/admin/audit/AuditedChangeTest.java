@@ -1,0 +1,134 @@
+package io.mailraft.admin.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Message;
+import io.mailraft.admin.call.Caller;
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.CreateOrderRequest;
+import io.mailraft.api.admin.KeyInfo;
+import io.mailraft.api.admin.OrderZoneRequest;
+import io.mailraft.api.admin.OrderZoneResponse;
+import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.RemoveSuppressionsRequest;
+import io.mailraft.api.admin.RemoveSuppressionsResponse;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.RunOrderRequest;
+import io.mailraft.api.admin.Selection;
+import io.mailraft.api.admin.SetAccountRequest;
+import io.mailraft.api.admin.StopOrderRequest;
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.admin.ZoneOrder;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class AuditedChangeTest {
+  private static final CreateOrderRequest MOVE =
+      CreateOrderRequest.newBuilder()
+          .setAction("move")
+          .setSelection(
+              Selection.newBuilder().addZones("bulk").addSources("192.0.2.10").setOlderThan("2h"))
+          .setZone("backup")
+          .setReason("blocklisted")
+          .build();
+
+  private static Optional<AuditedChange> audited(String method, Message request, Message response) {
+    return AuditedChange.of(
+        new AuditLog.Entry(
+            Instant.EPOCH,
+            Caller.onAdminPort("ann", InetAddress.getLoopbackAddress()),
+            method,
+            request,
+            Optional.of(response),
+            Optional.empty()));
+  }
+
+  private static String settings(String method, Message request, Message response) {
+    return audited(method, request, response).map(AuditedChange::settings).orElse("none");
+  }
+
+  private static String change(String method, Message request, Message response) {
+    return audited(method, request, response)
+        .map(found -> found.action() + " | " + found.target() + " | " + found.reason())
+        .orElse("none");
+  }
+
+  private static QueueOrder order(boolean run) {
+    return QueueOrder.newBuilder().setId("7").setRequest(MOVE.toBuilder().setRun(run)).build();
+  }
+
+  @Test
+  void a_suspension_names_its_target() {
+    OrderZoneRequest.Builder request =
+        OrderZoneRequest.newBuilder().setZone("192.0.2.10").setKind("source").setReason("listed");
+    OrderZoneResponse response = OrderZoneResponse.getDefaultInstance();
+    assertThat(change("OrderZone", request.setOrder(ZoneOrder.ZONE_SUSPEND).build(), response))
+        .isEqualTo("suspend | source 192.0.2.10 | listed");
+    assertThat(change("OrderZone", request.setOrder(ZoneOrder.ZONE_RESUME).build(), response))
+        .isEqualTo("resume | source 192.0.2.10 | listed");
+  }
+
+  @Test
+  void a_change_of_the_suppression_list_names_addresses() {
+    RemoveSuppressionsRequest.Builder request =
+        RemoveSuppressionsRequest.newBuilder().setReason("asked by phone");
+    for (int i = 1; i <= 7; i++) {
+      request.addEntries(Suppression.newBuilder().setAddress("u" + i + "@example.com"));
+    }
+    assertThat(change("Remove", request.build(), RemoveSuppressionsResponse.getDefaultInstance()))
+        .isEqualTo(
+            "remove suppressions | u1@example.com, u2@example.com, u3@example.com, u4@example.com,"
+                + " u5@example.com and 2 more | asked by phone");
+  }
+
+  @Test
+  void an_order_on_a_selection_is_a_change_once_it_runs() {
+    String filters = "to zone backup: zones bulk, sources 192.0.2.10, older than 2h | blocklisted";
+    RunOrderRequest run = RunOrderRequest.newBuilder().setId("7").build();
+    StopOrderRequest stop = StopOrderRequest.newBuilder().setId("7").build();
+    assertThat(change("CreateOrder", MOVE, order(false))).isEqualTo("none");
+    assertThat(change("StopOrder", stop, order(false))).isEqualTo("none");
+    assertThat(change("RunOrder", run, order(true))).isEqualTo("move | " + filters);
+    assertThat(change("StopOrder", stop, order(true))).isEqualTo("stop move | " + filters);
+  }
+
+  @Test
+  void a_changed_account_or_key_has_its_new_settings() {
+    SetAccountRequest set =
+        SetAccountRequest.newBuilder()
+            .setAccount(
+                AccountInfo.newBuilder()
+                    .setName("shop")
+                    .addAllRoles(List.of(Role.SEND, Role.READ))
+                    .addDomains("shop.example")
+                    .setUntilMillis(1_000))
+            .build();
+    assertThat(settings("SetAccount", set, AccountInfo.getDefaultInstance()))
+        .isEqualTo("roles send,read, domains shop.example, until 1970-01-01T00:00:01Z");
+    AddKeyResponse added =
+        AddKeyResponse.newBuilder()
+            .setKey(KeyInfo.newBuilder().setId("mr_7").setName("web").addRoles(Role.SEND))
+            .build();
+    assertThat(settings("AddKey", AddKeyRequest.newBuilder().setAccount("shop").build(), added))
+        .isEqualTo("key id mr_7, name web, roles send");
+  }
+
+  @Test
+  void a_document_is_named_by_its_version() {
+    ApplyDocumentRequest request =
+        ApplyDocumentRequest.newBuilder().setYaml("zones: {}").setComment("more zones").build();
+    ApplyDocumentResponse response =
+        ApplyDocumentResponse.newBuilder().setVersion(12).setChanged(true).build();
+    assertThat(change("ApplyDocument", request, response))
+        .isEqualTo("apply document | version 12 | more zones");
+    assertThat(change("ApplyDocument", request.toBuilder().setDryRun(true).build(), response))
+        .isEqualTo("none");
+  }
+}

@@ -1,0 +1,167 @@
+package io.mailraft.admin.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.admin.check.dns.TxtRecord;
+import io.mailraft.admin.check.dns.ZoneData;
+import io.mailraft.mail.header.HeaderList;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** Checks of sender domains. */
+class DomainCheckTest {
+  private static final String VALID =
+      """
+      example.com MX mail.example.com
+      example.com TXT v=spf1 ip4:192.0.2.10 -all
+      mail.example.com A 192.0.2.10
+      10.2.0.192.in-addr.arpa PTR mail.example.com
+      s1._domainkey.example.com TXT v=DKIM1; k=rsa; p=AAAA BBBB
+      _dmarc.example.com TXT v=DMARC1; p=quarantine
+      """;
+
+  private static final ExpectedDkimRecord KEY =
+      new ExpectedDkimRecord("s1._domainkey.example.com", "v=DKIM1; p=AAAABBBB", true);
+
+  private static final String HEADER =
+      """
+      From: Shop <shop@example.com>
+      To: ada@example.net
+      Date: Thu, 31 Jan 2030 08:00:00 +0000
+      Message-ID: <1@example.com>
+      Subject: News
+      List-Unsubscribe: <mailto:u@example.com>, <https://example.com/u/1>
+      List-Unsubscribe-Post: List-Unsubscribe=One-Click
+      """;
+
+  private static SenderSource source(String address, String helo) {
+    InetAddress ip = InetAddress.ofLiteral(address);
+    return new SenderSource("address: " + address, ip, helo, "default");
+  }
+
+  private static List<Finding> check(String records, String header, SenderSource... sources) {
+    byte[] bytes = header.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8);
+    return new DomainCheck(
+            () -> ZoneData.of(records), domain -> List.of(sources), domain -> List.of(KEY))
+        .check(
+            "example.com",
+            header.isEmpty()
+                ? Optional.empty()
+                : Optional.of(HeaderList.parse(bytes, bytes.length)));
+  }
+
+  /** Returns the lines that did not pass. */
+  private static String problems(List<Finding> findings) {
+    return findings.stream()
+        .filter(finding -> finding.status() != Finding.Status.PASS)
+        .map(
+            finding ->
+                finding.status()
+                    + " "
+                    + finding.topic()
+                    + ": "
+                    + finding.text()
+                    + finding.remedy().map(remedy -> " => " + remedy).orElse(""))
+        .collect(Collectors.joining("\n"));
+  }
+
+  @Test
+  void a_domain_that_meets_all_requirements_passes() {
+    List<Finding> findings = check(VALID, HEADER, source("192.0.2.10", "mail.example.com"));
+    assertThat(problems(findings)).isEmpty();
+    assertThat(DomainCheck.failed(findings)).isFalse();
+    assertThat(findings)
+        .extracting(Finding::topic)
+        .contains(
+            "reverse DNS", "HELO name", "SPF", "DKIM", "DMARC", "MX", "header", "unsubscribe");
+  }
+
+  @Test
+  void a_domain_without_records_fails_with_the_records_to_publish() {
+    List<Finding> findings = check("", "", source("192.0.2.10", "mail.example.com"));
+    assertThat(DomainCheck.failed(findings)).isTrue();
+    assertThat(problems(findings))
+        .contains(
+            "=> 10.2.0.192.in-addr.arpa. PTR mail.example.com.",
+            "=> mail.example.com. A 192.0.2.10",
+            "=> example.com. TXT \"v=spf1 ip4:192.0.2.10 -all\"",
+            "=> s1._domainkey.example.com. TXT \"v=DKIM1; p=AAAABBBB\"",
+            "=> _dmarc.example.com. TXT \"v=DMARC1; p=none;",
+            "=> example.com. MX 10 mail.example.com.");
+    assertThat(findings)
+        .filteredOn(finding -> finding.status() == Finding.Status.FAIL)
+        .allSatisfy(finding -> assertThat(finding.consequence()).isNotEmpty());
+  }
+
+  @Test
+  void without_a_known_source_no_record_is_proposed_that_forbids_all_mail() {
+    assertThat(problems(check("", "")))
+        .contains("FAIL SPF: example.com has no SPF record => publish an SPF record that allows")
+        .doesNotContain("-all");
+    SenderSource known = source("192.0.2.10", "mail.example.com");
+    assertThat(problems(check("", "", known, source("10.0.0.1", "mail.example.com"))))
+        .contains("=> example.com. TXT \"v=spf1 ip4:192.0.2.10 ~all\"")
+        .doesNotContain("-all");
+  }
+
+  @Test
+  void a_source_that_the_spf_record_does_not_allow_fails() {
+    List<Finding> findings =
+        check(
+            VALID
+                + "11.2.0.192.in-addr.arpa PTR mail2.example.com\n"
+                + "mail2.example.com A 192.0.2.11\n",
+            "",
+            source("192.0.2.10", "mail.example.com"),
+            source("192.0.2.11", "mail2.example.com"));
+    assertThat(problems(findings))
+        .contains("FAIL SPF: example.com does not allow 192.0.2.11")
+        .contains("\"v=spf1 ip4:192.0.2.11 ip4:192.0.2.10 -all\"");
+  }
+
+  @Test
+  void a_private_address_needs_its_public_one() {
+    assertThat(problems(check(VALID, "", source("10.0.0.5", "mail.example.com"))))
+        .contains("FAIL source: 10.0.0.5 is a private address")
+        .contains("publicAddress");
+    SenderSource behindNat =
+        new SenderSource(
+            "node: n1", InetAddress.ofLiteral("192.0.2.10"), "mail.example.com", "default");
+    assertThat(problems(check(VALID, "", behindNat))).isEmpty();
+  }
+
+  @Test
+  void long_texts_are_split_for_zone_files() {
+    assertThat(TxtRecord.of("a.example", "x".repeat(300)))
+        .isEqualTo("a.example. TXT \"" + "x".repeat(255) + "\" \"" + "x".repeat(45) + "\"");
+  }
+
+  @Test
+  void a_failed_lookup_is_a_warning() {
+    List<Finding> findings =
+        check(
+            VALID.replace("PTR mail.example.com", "PTR FAIL"),
+            "",
+            source("192.0.2.10", "mail.example.com"));
+    assertThat(problems(findings)).startsWith("WARN reverse DNS: not checked: ");
+    assertThat(DomainCheck.failed(findings)).isFalse();
+  }
+
+  @Test
+  void missing_fields_of_a_message_fail() {
+    String header =
+        HEADER
+            .replace("Message-ID", "X-ID")
+            .replace("List-Unsubscribe-Post", "X-Post")
+            .replace("shop@example.com", "shop@example.org");
+    assertThat(problems(check(VALID, header, source("192.0.2.10", "mail.example.com"))))
+        .contains(
+            "FAIL header: Message-ID is missing",
+            "FAIL header: From is not one address of example.com",
+            "FAIL unsubscribe: List-Unsubscribe-Post is missing");
+  }
+}

@@ -1,0 +1,224 @@
+package io.mailraft.config.document;
+
+import io.mailraft.config.feedback.NotificationSettings;
+import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.hook.ContentCheck;
+import io.mailraft.config.hook.HookSettings;
+import io.mailraft.config.hook.Webhooks;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.receiver.ReceiverActions;
+import io.mailraft.config.receiver.ReceiverTable;
+import io.mailraft.config.receiver.ReplyRule;
+import io.mailraft.config.receiver.Throttle;
+import io.mailraft.config.receiver.Throttles;
+import io.mailraft.config.rewriting.Rewriting;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.zone.ReceiverResolver;
+import io.mailraft.config.zone.ZoneConfig;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Parsed cluster document.
+ *
+ * @param zones by name, in the order of the document; always contains {@code default}
+ * @param receivers settings by recipient domain and MX host, from {@code receivers} and {@code
+ *     throttles}
+ * @param quotas limits by account and sender domain
+ * @param blocklistPause time for which a source is not used for a site that reported it as
+ *     blocklisted
+ * @param dkimProvider domain whose DKIM keys sign all mail in addition to those of its sender
+ * @param webhooks endpoints that receive events
+ * @param replies the operator's own rules for refusals, in the order in which they are tried
+ * @param notifications settings of delivery status notifications
+ * @param suppression when entries are added to the suppression list automatically
+ * @param reports signed return paths; empty if mail keeps its envelope sender
+ * @param hooks programs that decide about mail
+ * @param rewriting changes of accepted mail
+ */
+public record ClusterDocumentSettings(
+    Map<String, ZoneConfig> zones,
+    ReceiverTable receivers,
+    Quotas quotas,
+    Duration blocklistPause,
+    Optional<String> dkimProvider,
+    Webhooks webhooks,
+    List<ReplyRule> replies,
+    NotificationSettings notifications,
+    SuppressionSettings suppression,
+    Optional<ReportSettings> reports,
+    HookSettings hooks,
+    Rewriting rewriting) {
+  /** Default of {@code blocklistPause}. */
+  public static final Duration BLOCKLIST_PAUSE = Duration.ofHours(6);
+
+  /** The settings of a cluster without a document. */
+  public static final ClusterDocumentSettings NONE =
+      new ClusterDocumentSettings(Map.of(), new Throttles(Map.of()), BLOCKLIST_PAUSE);
+
+  public ClusterDocumentSettings {
+    // A copy that keeps the order of the document, as Map.copyOf does not.
+    zones = Collections.unmodifiableMap(new LinkedHashMap<>(zones));
+  }
+
+  /**
+   * Returns these settings with one fixed next hop for all zones, from any source address. Limits
+   * and TLS requirements of the real receivers do not apply.
+   */
+  public ClusterDocumentSettings withNextHop(HostPort nextHop) {
+    Map<String, ZoneConfig> redirected = new LinkedHashMap<>(zones);
+    redirected.replaceAll((name, zone) -> zone.withNextHop(nextHop));
+    return new ClusterDocumentSettings(
+        redirected,
+        ReceiverTable.NONE,
+        quotas,
+        blocklistPause,
+        dkimProvider,
+        webhooks,
+        replies,
+        notifications,
+        suppression,
+        reports,
+        hooks,
+        rewriting);
+  }
+
+  /** Returns the secrets that the document refers to, by the key that names them. */
+  public Map<String, String> secretNames() {
+    Map<String, String> names = new LinkedHashMap<>();
+    for (ZoneConfig zone : zones.values()) {
+      zone.security()
+          .login()
+          .ifPresent(login -> names.put("zones." + zone.name() + ".auth.secret", login.secret()));
+    }
+    webhooks
+        .endpoints()
+        .forEach(
+            (name, endpoint) -> {
+              endpoint.secretHeaders().addNames("webhooks.endpoints." + name, names);
+              for (int i = 0; i < endpoint.secrets().size(); i++) {
+                names.put(
+                    "webhooks.endpoints." + name + ".secret[" + i + "]", endpoint.secrets().get(i));
+              }
+            });
+    for (ContentCheck check : hooks.checks()) {
+      if (check.scanner() instanceof ContentCheck.Rspamd rspamd) {
+        rspamd.secretHeaders().addNames("hooks.checks." + check.name(), names);
+      }
+    }
+    hooks.http().forEach(hook -> hook.secretHeaders().addNames("hooks.http." + hook.name(), names));
+    rewriting
+        .srs()
+        .ifPresent(
+            srs -> srs.secrets().forEach(name -> names.put("rewriting.srs.secret " + name, name)));
+    return names;
+  }
+
+  /** Settings with defaults for all other keys. */
+  public ClusterDocumentSettings(
+      Map<String, ZoneConfig> zones,
+      ReceiverTable receivers,
+      Quotas quotas,
+      Duration blocklistPause) {
+    this(
+        zones,
+        receivers,
+        quotas,
+        blocklistPause,
+        Optional.empty(),
+        Webhooks.NONE,
+        List.of(),
+        NotificationSettings.DEFAULT,
+        SuppressionSettings.NONE,
+        Optional.empty(),
+        HookSettings.NONE,
+        Rewriting.NONE);
+  }
+
+  /** Returns the section {@code throttles}. */
+  public Throttles throttles() {
+    return receivers.throttles();
+  }
+
+  /** Returns whether mail of a sender domain is forwarded mail in a zone (SRS). */
+  public boolean forwards(String senderDomain, String zone) {
+    ZoneConfig named = zones.get(zone);
+    return named != null
+        && rewriting
+            .srs()
+            .filter(srs -> srs.includes(named) && !srs.isOwn(senderDomain))
+            .isPresent();
+  }
+
+  /** Returns the resolver of the settings for receivers in a zone. */
+  public ReceiverResolver receivers(ZoneConfig zone) {
+    return receivers(zone, ReceiverTable.NONE, ReceiverActions.NONE);
+  }
+
+  /**
+   * Returns the resolver of the settings for receivers in a zone.
+   *
+   * @param profiles profiles of receivers, which apply where the document has no value
+   * @param actions automatic actions that are in force
+   */
+  public ReceiverResolver receivers(
+      ZoneConfig zone, ReceiverTable profiles, ReceiverActions actions) {
+    return new ReceiverResolver(zone, receivers, profiles, actions.within(zones.keySet()));
+  }
+
+  /**
+   * Returns the limits that define a counter's rate, from the entry that the counter names.
+   *
+   * @param counter as {@link Throttle#counter} returns it
+   */
+  public Optional<Throttle> rate(String counter) {
+    return rules(counter).flatMap(ReceiverTable.Rules::rate);
+  }
+
+  /** Returns the limits that define a counter's number of connections, as {@link #rate} does. */
+  public Optional<Throttle> connections(String counter) {
+    return rules(counter).flatMap(ReceiverTable.Rules::connections);
+  }
+
+  /**
+   * Returns the smallest limit on connections for a receiver; {@link Integer#MAX_VALUE} without a
+   * limit.
+   */
+  public int connectionsMin() {
+    return receiverTables().mapToInt(ReceiverTable::connectionsMin).min().orElseThrow();
+  }
+
+  /** Returns the shortest {@code expireAfter} of all receivers; empty if the document has none. */
+  public Optional<Duration> expireAfterMin() {
+    return receiverTables()
+        .flatMap(table -> table.expiryMin().stream())
+        .min(Comparator.naturalOrder());
+  }
+
+  private Stream<ReceiverTable> receiverTables() {
+    return Stream.concat(Stream.of(receivers), zones.values().stream().map(ZoneConfig::receivers));
+  }
+
+  private Optional<ReceiverTable.Rules> rules(String counter) {
+    return ReceiverTable.ofCounter(
+        counter,
+        name ->
+            Optional.ofNullable(zones.get(name))
+                .map(ZoneConfig::receivers)
+                .orElse(ReceiverTable.NONE),
+        receivers);
+  }
+
+  /** Settings without quotas and {@code receivers}. */
+  public ClusterDocumentSettings(
+      Map<String, ZoneConfig> zones, Throttles throttles, Duration blocklistPause) {
+    this(zones, new ReceiverTable(Map.of(), throttles), Quotas.NONE, blocklistPause);
+  }
+}

@@ -1,0 +1,148 @@
+package io.mailraft.config.hook;
+
+import com.google.re2j.Pattern;
+import io.mailraft.config.hook.WebhookConfig.Format;
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.HttpUrls;
+import io.mailraft.config.value.SecretNames;
+import io.mailraft.config.yaml.YamlSection;
+import java.net.URI;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Reader of the section {@code webhooks}. */
+public final class WebhookReader {
+  public static final int BATCH = 100;
+
+  /** Some web frameworks reject requests of more than 100 kB unless they are configured. */
+  public static final long REQUEST_BYTES = 64 << 10;
+
+  public static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /** Each endpoint has its own series of metrics, and reads all events. */
+  private static final int ENDPOINTS_MAX = 100;
+
+  private static final int FILTER_MAX = 1_000;
+  private static final int SECRETS_MAX = 4;
+  private static final int NETWORKS_MAX = 100;
+  private static final int CHARS_MAX = 256;
+
+  /** Prefix of secrets in Standard Webhooks. */
+  private static final String SECRET_PREFIX = "whsec_";
+
+  private static final Pattern NAME = Pattern.compile("[a-z0-9_-]{1,63}");
+  private static final Set<String> OWN_HEADERS =
+      Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
+  private static final URI NO_URL = URI.create("http://invalid/");
+
+  private WebhookReader() {}
+
+  /**
+   * @param zones names of the zones of the document
+   */
+  public static Webhooks read(YamlSection section, Set<String> zones) {
+    long bytesMax = section.size("maxBytes", Webhooks.BYTES_MAX, 1 << 20, 1L << 40);
+    YamlSection endpoints = section.section("endpoints");
+    List<String> names = endpoints.keys();
+    if (names.size() > ENDPOINTS_MAX) {
+      endpoints.refuse(names.get(ENDPOINTS_MAX), "more than " + ENDPOINTS_MAX + " endpoints");
+    }
+    Map<String, WebhookConfig> read = new LinkedHashMap<>();
+    for (String name : names) {
+      if (!NAME.matcher(name).matches()) {
+        endpoints.refuse(name, "the name has 1 to 63 characters (a-z, 0-9, -, _)");
+      }
+      read.put(name, endpoint(name, endpoints.section(name), zones));
+    }
+    section.end();
+    return new Webhooks(bytesMax, read);
+  }
+
+  private static WebhookConfig endpoint(String name, YamlSection section, Set<String> zones) {
+    Format format = section.word("format", Format.STANDARD, Format.class);
+    WebhookConfig endpoint =
+        new WebhookConfig(
+            name,
+            section
+                .value("url", text -> HttpUrls.parse(text, "https://example.com/mail-events"))
+                .orElse(NO_URL),
+            section.selection("secret", SECRETS_MAX, WebhookReader::secret),
+            format,
+            new EventFilter(
+                types(section),
+                section.selection("zones", FILTER_MAX, text -> zone(text, zones)),
+                section.selection("accounts", FILTER_MAX, WebhookReader::account),
+                section.selection("tags", FILTER_MAX, WebhookReader::tag)),
+            section.integer("batch", BATCH, 1, 1_000),
+            section.size("maxRequestBytes", REQUEST_BYTES, 1 << 10, 8 << 20),
+            section.duration("timeout", TIMEOUT, Duration.ofSeconds(1), Duration.ofSeconds(30)),
+            section.list("allowedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
+            SecretHeaders.read(section, OWN_HEADERS));
+    if (section.isMappingOrAbsent()) {
+      checkKeys(section, format);
+    }
+    section.end();
+    return endpoint;
+  }
+
+  private static List<String> types(YamlSection section) {
+    List<String> types = section.selection("events", FILTER_MAX, EventTypes::parse);
+    section.addWords("events", EventTypes.ALL, types);
+    return types;
+  }
+
+  private static void checkKeys(YamlSection section, Format format) {
+    if (!section.has("url")) {
+      section.refuse("url", "missing; give the URL that receives the events");
+    }
+    if (!section.has("secret") && format == Format.STANDARD) {
+      section.refuse(
+          "secret",
+          "missing; give the name of a stored secret, with which the application checks that a"
+              + " request is genuine: mailraft secret set NAME");
+    }
+    for (String key : List.of("events", "batch", "maxRequestBytes")) {
+      if (section.has(key) && format == Format.ZONEMTA) {
+        section.refuse(
+            key, "cannot be used with format: zonemta, which has one request for each failure");
+      }
+    }
+  }
+
+  private static String secret(String text) {
+    if (text.startsWith(SECRET_PREFIX)) {
+      throw new IllegalArgumentException(
+          "expected the name of a stored secret, found a secret; store it with: mailraft secret set"
+              + " NAME");
+    }
+    return SecretNames.check(text);
+  }
+
+  public static String zone(String text, Set<String> zones) {
+    if (!zones.contains(text)) {
+      throw new IllegalArgumentException(
+          ConfigProblems.quoted(text) + " is not a zone of this document");
+    }
+    return text;
+  }
+
+  static String account(String text) {
+    String account = Quotas.account(text);
+    if (account.isEmpty() || account.length() > CHARS_MAX) {
+      throw new IllegalArgumentException("an account has 1 to " + CHARS_MAX + " characters");
+    }
+    return account;
+  }
+
+  private static String tag(String text) {
+    if (text.isEmpty() || text.length() > CHARS_MAX) {
+      throw new IllegalArgumentException("a tag has 1 to " + CHARS_MAX + " characters");
+    }
+    return text;
+  }
+}

@@ -1,0 +1,128 @@
+package io.mailraft.config.node;
+
+import io.mailraft.config.hook.HookConfig;
+import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.value.HttpUrls;
+import io.mailraft.config.yaml.YamlSection;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reader of the section {@code access}, and the keys {@code auth}, {@code tls} and {@code allow} of
+ * a listener.
+ */
+public final class AccessReader {
+  private AccessReader() {}
+
+  public static AccessConfig access(YamlSection section) {
+    AccessConfig access =
+        new AccessConfig(
+            section.value("usersFile", ClusterReader::path),
+            hook(section, "auth", SecretHeaders.OF_LOGINS),
+            hook(section, "config", Set.of()),
+            section.duration(
+                "remember", Duration.ofSeconds(30), Duration.ofSeconds(1), Duration.ofHours(1)),
+            section.integer("failuresPerAddress", 20, 1, 1_000_000),
+            section.integer("failuresPerAccount", 100, 1, 1_000_000),
+            section.duration(
+                "failuresWithin",
+                Duration.ofMinutes(10),
+                Duration.ofSeconds(1),
+                Duration.ofDays(1)),
+            section.integer("checksAtOnce", 2, 1, 64));
+    section.end();
+    return access;
+  }
+
+  private static Optional<HookConfig> hook(YamlSection access, String key, Set<String> ownHeaders) {
+    YamlSection section = access.section(key);
+    if (!access.has(key)) {
+      return Optional.empty();
+    }
+    if (!section.has("url")) {
+      section.refuse("url", "missing; give the URL to call, like http://127.0.0.1:8000/x");
+    }
+    Optional<URI> url =
+        section.value("url", text -> HttpUrls.parse(text, "http://127.0.0.1:8000/auth"));
+    Duration timeout =
+        section.duration(
+            "timeout", Duration.ofSeconds(5), Duration.ofMillis(100), Duration.ofMinutes(1));
+    SecretHeaders headers = SecretHeaders.read(section, ownHeaders);
+    section.end();
+    return url.map(present -> new HookConfig(present, timeout, headers));
+  }
+
+  /**
+   * Returns the certificate files of a listener's {@code tls} section.
+   *
+   * @param section the section {@code tls}; the caller calls {@link YamlSection#end}
+   */
+  static Optional<ListenerCertificate> tls(YamlSection listener, YamlSection section) {
+    if (!listener.has("tls")) {
+      return Optional.empty();
+    }
+    for (String key : List.of("certificate", "key")) {
+      if (!section.has(key)) {
+        section.refuse(key, "missing; tls needs certificate and key");
+      }
+    }
+    var certificate = section.value("certificate", ClusterReader::readableFile);
+    var key = section.value("key", ClusterReader::readableFile);
+    return certificate.isPresent() && key.isPresent()
+        ? Optional.of(new ListenerCertificate(certificate.get(), key.get()))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the authentication settings of a listener. Refuses settings that accept passwords
+   * without TLS, or serve every client beyond loopback.
+   *
+   * @param local whether all clients are on this machine
+   * @param plaintext whether passwords are accepted without TLS by default
+   * @param accounts whether accounts are configured, so that beyond loopback they are required by
+   *     default
+   */
+  static ListenerAuth auth(
+      YamlSection listener,
+      HostPort listen,
+      boolean local,
+      boolean plaintext,
+      List<Cidr> allow,
+      boolean tls,
+      boolean accounts) {
+    YamlSection section = listener.section("auth");
+    ListenerAuth auth =
+        new ListenerAuth(
+            section.flag("required", accounts && !local),
+            section.flag("allowPlaintext", plaintext),
+            section.flag("anyDomain", true));
+    section.end();
+    if (auth.required()
+        && !auth.allowPlaintext()
+        && !tls
+        && !listener.has("tls")
+        && listener.isValid("listen")) {
+      listener.refuse(
+          "listen",
+          listen
+              + " requires passwords, which need TLS "
+              + (listen.isLoopback() ? "behind a proxy" : "beyond loopback")
+              + "; set tls with certificate and"
+              + " key, or auth: { allowPlaintext: true }");
+    }
+    if (!local && allow.isEmpty() && !auth.required() && listener.isValid("allow")) {
+      listener.refuse(
+          "listen",
+          listen
+              + (listen.isLoopback() ? " is behind a proxy" : " is beyond loopback")
+              + " and would serve everyone; set allow to the client networks,"
+              + " like allow: [192.0.2.0/24], or require accounts: auth: { required: true }");
+    }
+    return auth;
+  }
+}

@@ -1,0 +1,66 @@
+package io.mailraft.config.node;
+
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.HostPort;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The HTTP listener: API, health checks and metrics.
+ *
+ * @param listen address; an address beyond loopback requires {@code allow} or {@code auth}
+ * @param allow networks whose clients may connect; empty allows all clients, which beyond loopback
+ *     requires accounts
+ * @param trustRouting whether clients may choose zones, users and origins; by default only if the
+ *     listener is on loopback, requires no accounts and has no proxies
+ * @param proxies networks of proxies whose X-Forwarded-For header names the client
+ * @param auth authentication of clients
+ * @param tls certificate and key; if set, the listener accepts HTTPS only
+ * @param anonymous rights of clients without an account, for messages without an owner
+ * @param anonymousBeyondLoopback whether clients on other machines have these rights, too; only if
+ *     the settings name the rights
+ * @param hideClientAddress whether the Received header of messages omits the address of the client
+ * @param scheduleByDate whether a message with a Date in the future is sent at that time
+ * @param names host names, in lower case, that clients without an account may use in the Host field
+ */
+public record HttpConfig(
+    HostPort listen,
+    List<Cidr> allow,
+    boolean trustRouting,
+    List<Cidr> proxies,
+    ListenerAuth auth,
+    Optional<ListenerCertificate> tls,
+    Set<AccessRight> anonymous,
+    boolean anonymousBeyondLoopback,
+    boolean hideClientAddress,
+    boolean scheduleByDate,
+    Set<String> names) {
+
+  /** Default rights of clients without an account. */
+  public static final Set<AccessRight> ANONYMOUS_DEFAULT =
+      Set.of(AccessRight.SEND, AccessRight.READ);
+
+  public HttpConfig {
+    allow = List.copyOf(allow);
+    proxies = List.copyOf(proxies);
+    anonymous = Set.copyOf(anonymous);
+    names = Set.copyOf(names);
+  }
+
+  /** Creates the settings of a listener without TLS and authentication. */
+  public HttpConfig(HostPort listen, List<Cidr> allow) {
+    this(
+        listen,
+        allow,
+        listen.isLoopback(),
+        List.of(),
+        ListenerAuth.OPTIONAL,
+        Optional.empty(),
+        ANONYMOUS_DEFAULT,
+        false,
+        false,
+        false,
+        Set.of());
+  }
+}

@@ -1,0 +1,34 @@
+package io.mailraft.config.node;
+
+import io.mailraft.config.MailraftConfig;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Settings of one node.
+ *
+ * @param id name of the node, a key of {@code cluster.peers}; 1 to 63 of {@code a-z 0-9 -}
+ * @param dataDir directory of the queue; created if missing
+ * @param addresses local addresses that the node may send from
+ * @param user user that the node runs as if root starts it
+ * @param secretsKeyFile key that encrypts the secrets of the cluster; empty: the default of {@link
+ *     MailraftConfig#secretsKeyFile}
+ */
+public record NodeConfig(
+    String id,
+    Path dataDir,
+    List<InetAddress> addresses,
+    Optional<String> user,
+    Optional<Path> secretsKeyFile) {
+
+  /** Creates the settings of a node that runs as the user who starts it. */
+  public NodeConfig(String id, Path dataDir, List<InetAddress> addresses) {
+    this(id, dataDir, addresses, Optional.empty(), Optional.empty());
+  }
+
+  public NodeConfig {
+    addresses = List.copyOf(addresses);
+  }
+}

@@ -1,0 +1,24 @@
+package io.mailraft.config.node;
+
+import java.time.Duration;
+
+/**
+ * Limits of the replicated queue on one node.
+ *
+ * @param submitTimeout time for which a submission waits for a majority before it is refused
+ *     temporarily
+ * @param uploadTimeout idle time after which the chunks of an unfinished upload are deleted
+ * @param rememberEnded time for which the id of a message is kept after its final state
+ * @param snapshotLogBytes bytes of log after which a group takes a snapshot
+ * @param memoryBytes RocksDB cache and write buffers of all groups together, in bytes
+ * @param minFreeBytes free disk space below which no mail is accepted
+ * @param timeline retention of timelines
+ */
+public record QueueConfig(
+    Duration submitTimeout,
+    Duration uploadTimeout,
+    Duration rememberEnded,
+    long snapshotLogBytes,
+    long memoryBytes,
+    long minFreeBytes,
+    TimelineConfig timeline) {}

@@ -1,0 +1,85 @@
+package io.mailraft.config.node;
+
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.value.PublicAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One SMTP listener.
+ *
+ * @param name name in logs and metrics
+ * @param listen address; an address beyond loopback requires {@code allow} or {@code auth}
+ * @param hostname name in the banner and in the EHLO reply
+ * @param postmaster address for mail to {@code <Postmaster>} without a domain (RFC 5321 4.5.1)
+ * @param allow networks whose clients may connect; empty allows all clients, which beyond loopback
+ *     requires accounts
+ * @param proxies networks of load balancers, whose connections begin with a PROXY header
+ * @param xclient networks of proxies that may send XCLIENT
+ * @param trustRouting whether the X-Sending-Zone header of a message selects its zone; by default
+ *     only if the listener is on loopback and has no proxies
+ * @param maxMessageBytes maximum size of a message, in bytes
+ * @param maxRecipients maximum number of recipients of one message; further ones get 452 4.5.3
+ * @param maxLineBytes maximum length of a message line without its CRLF, in bytes (RFC 5321
+ *     4.5.3.1.6 requires at least 998)
+ * @param maxHeaderBytes maximum size of the header section of a message, in bytes
+ * @param maxReceivedHeaders maximum number of Received headers of a message; more indicate a mail
+ *     loop
+ * @param maxConnections maximum number of open connections; lower if the heap is too small for them
+ * @param maxConnectionsPerAddress maximum number of open connections of one IPv4 address or IPv6
+ *     /64
+ * @param commandTimeout timeout of a complete command line, however slowly it arrives (RFC 5321
+ *     4.5.3.2.7); a session without a submitted message ends after twelve times as long
+ * @param dataTimeout timeout of the complete DATA or BDAT content of one message
+ * @param auth authentication of clients
+ * @param tls certificate and key; if set, the listener offers STARTTLS
+ * @param implicitTls whether TLS begins with the connection (RFC 8314 3.3)
+ * @param hideClientAddress whether the Received header of messages omits address and names of the
+ *     client
+ * @param scheduleByDate whether a message with a Date in the future is sent at that time
+ * @param publicAddresses addresses outside of the cluster that lead to this listener, for example
+ *     of a load balancer or NAT; mail is never delivered there
+ */
+public record SmtpConfig(
+    String name,
+    HostPort listen,
+    String hostname,
+    String postmaster,
+    List<Cidr> allow,
+    List<Cidr> proxies,
+    List<Cidr> xclient,
+    boolean trustRouting,
+    long maxMessageBytes,
+    int maxRecipients,
+    int maxLineBytes,
+    int maxHeaderBytes,
+    int maxReceivedHeaders,
+    int maxConnections,
+    int maxConnectionsPerAddress,
+    Duration commandTimeout,
+    Duration dataTimeout,
+    ListenerAuth auth,
+    Optional<ListenerCertificate> tls,
+    boolean implicitTls,
+    boolean hideClientAddress,
+    boolean scheduleByDate,
+    List<PublicAddress> publicAddresses) {
+
+  public SmtpConfig {
+    allow = List.copyOf(allow);
+    proxies = List.copyOf(proxies);
+    xclient = List.copyOf(xclient);
+    publicAddresses = List.copyOf(publicAddresses);
+  }
+
+  /** Returns whether all clients are on this machine. Those of a proxy can be anywhere. */
+  public boolean isLocal() {
+    return isLocal(listen, proxies, xclient);
+  }
+
+  static boolean isLocal(HostPort listen, List<Cidr> proxies, List<Cidr> xclient) {
+    return listen.isLoopback() && proxies.isEmpty() && xclient.isEmpty();
+  }
+}

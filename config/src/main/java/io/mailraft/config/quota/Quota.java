@@ -1,0 +1,53 @@
+package io.mailraft.config.quota;
+
+import io.mailraft.config.value.Rate;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalInt;
+
+/**
+ * One entry of {@code quotas}: limits on the mail that an account or a sender domain may submit.
+ *
+ * @param entry key of the entry in the document: an account, a domain pattern, or {@code default}
+ * @param messages limits on messages per minute, hour and day; each period at most once
+ * @param recipients limits on recipients, likewise
+ */
+public record Quota(String entry, List<Rate> messages, List<Rate> recipients) {
+
+  /** Units that a quota counts. */
+  public enum Unit {
+    /** Counts each message once. */
+    MESSAGES,
+    /** Counts each delivery of a message. */
+    RECIPIENTS
+  }
+
+  /** Key of the entry for accounts or domains without an entry. */
+  public static final String DEFAULT = "default";
+
+  public Quota {
+    messages = List.copyOf(messages);
+    recipients = List.copyOf(recipients);
+  }
+
+  /** Returns the limits of a unit. */
+  public List<Rate> limits(Unit unit) {
+    return switch (unit) {
+      case MESSAGES -> messages;
+      case RECIPIENTS -> recipients;
+    };
+  }
+
+  /** Returns the limit of a unit for a period; empty if there is none. */
+  public OptionalInt limit(Unit unit, Duration period) {
+    return limits(unit).stream()
+        .filter(limit -> limit.period().equals(period))
+        .mapToInt(Rate::count)
+        .findFirst();
+  }
+
+  /** Returns whether this entry has no limits, which makes it an exception from {@code default}. */
+  public boolean unlimited() {
+    return messages.isEmpty() && recipients.isEmpty();
+  }
+}

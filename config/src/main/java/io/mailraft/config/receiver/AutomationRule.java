@@ -1,0 +1,58 @@
+package io.mailraft.config.receiver;
+
+import io.mailraft.config.value.Durations;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Rule of {@code automation}: what follows if a receiver refuses mail repeatedly.
+ *
+ * @param category category of the refusals
+ * @param times number of refusals in the whole cluster, at least 1
+ * @param within time in which they must occur
+ * @param action what follows
+ * @param duration how long the action lasts; empty: {@code blocklistPause}
+ * @param zone zone through which the mail continues; only for {@link Action#CHANGE_ZONE}
+ */
+public record AutomationRule(
+    ReplyCategory category,
+    int times,
+    Duration within,
+    Action action,
+    Optional<Duration> duration,
+    Optional<String> zone) {
+
+  /** What a rule does. */
+  public enum Action {
+    /** Sends less mail of the zone to the receiver. The rate then recovers step by step. */
+    SLOW_DOWN,
+    /** Does not use the refused source for the receiver. */
+    PAUSE_SOURCE,
+    /** Delivers the mail of the zone for the receiver through another zone. */
+    CHANGE_ZONE,
+    /** Suspends the site: no zone delivers to it. */
+    SUSPEND,
+    /** Raises an event, and changes nothing else. */
+    ALERT,
+    /** Nothing. Replaces a built-in rule. */
+    NOTHING;
+
+    /** Returns the name in the cluster document, like {@code slow_down}. */
+    public String id() {
+      return name().toLowerCase(java.util.Locale.ROOT);
+    }
+  }
+
+  /** Returns the rule as it is written in a document. */
+  @Override
+  public String toString() {
+    StringBuilder text = new StringBuilder("{ when: ").append(category.id());
+    if (action != Action.NOTHING) {
+      text.append(", times: ").append(times).append(", within: ").append(Durations.format(within));
+    }
+    text.append(", do: ").append(action.id());
+    zone.ifPresent(name -> text.append(", zone: ").append(name));
+    duration.ifPresent(time -> text.append(", for: ").append(Durations.format(time)));
+    return text.append(" }").toString();
+  }
+}

@@ -1,0 +1,33 @@
+package io.mailraft.config.receiver;
+
+import io.mailraft.config.value.Rate;
+import java.util.Optional;
+
+/**
+ * Automatic action that is in force for a receiver.
+ *
+ * @param key key in the key-value store of the cluster
+ * @param rule rule that started the action
+ * @param zone zone whose mail is concerned; the zone of the refused mail
+ * @param site MX host, or {@code *.} and a domain
+ * @param source refused local address; empty if the action concerns all
+ * @param rate rate of a {@link AutomationRule.Action#SLOW_DOWN}
+ * @param reply last refusal before the start
+ * @param sinceMillis time of the start, Unix milliseconds
+ * @param untilMillis time at which the action ends or the rate rises, Unix milliseconds
+ */
+public record ReceiverAction(
+    String key,
+    AutomationRule rule,
+    String zone,
+    String site,
+    String source,
+    Optional<Rate> rate,
+    String reply,
+    long sinceMillis,
+    long untilMillis) {
+
+  ReceiverAction withSource(String other) {
+    return new ReceiverAction(key, rule, zone, site, other, rate, reply, sinceMillis, untilMillis);
+  }
+}

@@ -1,0 +1,150 @@
+package io.mailraft.config.receiver;
+
+import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.value.SitePattern;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+
+/** Automatic actions that are in force. Immutable. */
+public final class ReceiverActions {
+  /** No actions. */
+  public static final ReceiverActions NONE = new ReceiverActions(List.of());
+
+  /** Prefix of the counters of reduced rates. */
+  private static final String SLOWED = "slowed:";
+
+  private final List<ReceiverAction> all;
+
+  public ReceiverActions(Collection<ReceiverAction> all) {
+    this.all = List.copyOf(all);
+  }
+
+  /** Returns all actions. */
+  public List<ReceiverAction> all() {
+    return all;
+  }
+
+  /** Returns the actions that do not lead to an unknown zone, because it was removed meanwhile. */
+  public ReceiverActions within(Set<String> zones) {
+    return all.stream().allMatch(action -> isWithin(action, zones))
+        ? this
+        : new ReceiverActions(all.stream().filter(action -> isWithin(action, zones)).toList());
+  }
+
+  private static boolean isWithin(ReceiverAction action, Set<String> zones) {
+    return action.rule().zone().filter(zone -> !zones.contains(zone)).isEmpty();
+  }
+
+  /** Returns whether no action is in force. */
+  public boolean isEmpty() {
+    return all.isEmpty();
+  }
+
+  private Optional<ReceiverAction> find(Action action, String zone, Collection<String> hosts) {
+    for (ReceiverAction one : all) {
+      if (one.rule().action() == action
+          && one.zone().equals(zone)
+          && hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host))) {
+        return Optional.of(one);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the reduced rate of the mail of a zone to the site with these hosts. */
+  public Optional<Throttle> slowDown(String zone, Collection<String> hosts) {
+    return find(Action.SLOW_DOWN, zone, hosts).flatMap(ReceiverActions::limit);
+  }
+
+  /** Returns the reduced rate that a counter of {@link Throttle#counter} belongs to. */
+  public Optional<Throttle> slowDown(String counter) {
+    return counter.startsWith(SLOWED)
+        ? all.stream()
+            .flatMap(action -> limit(action).stream())
+            .filter(limit -> limit.entry().equals(counter))
+            .findFirst()
+        : Optional.empty();
+  }
+
+  /** Returns whether a limit is a reduced rate. */
+  public static boolean isSlowDown(Throttle limit) {
+    return limit.entry().startsWith(SLOWED);
+  }
+
+  private static Optional<Throttle> limit(ReceiverAction action) {
+    return action
+        .rate()
+        .map(
+            rate ->
+                new Throttle(
+                    SLOWED + action.zone() + ":" + action.site(),
+                    Optional.of(rate),
+                    Throttle.defaultBurst(rate),
+                    OptionalInt.empty(),
+                    Throttle.Scope.CLUSTER));
+  }
+
+  /** Returns the same actions, with another name of one source. */
+  public ReceiverActions withSourceNamed(String source, String other) {
+    return all.stream().noneMatch(action -> action.source().equals(source))
+        ? this
+        : new ReceiverActions(
+            all.stream()
+                .map(action -> action.source().equals(source) ? action.withSource(other) : action)
+                .toList());
+  }
+
+  /** Returns the actions that pause a source. */
+  public List<ReceiverAction> pauses() {
+    return all.stream().filter(action -> action.rule().action() == Action.PAUSE_SOURCE).toList();
+  }
+
+  /** Returns why a source is not used for the site with these hosts; empty if it is used. */
+  public Optional<ReceiverAction> pause(String source, Collection<String> hosts) {
+    for (ReceiverAction one : all) {
+      if (one.rule().action() == Action.PAUSE_SOURCE
+          && one.source().equals(source)
+          && hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host))) {
+        return Optional.of(one);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the zone through which the mail of a zone to the site with these hosts continues. Empty
+   * if the mail stays, or if the actions form a circle.
+   */
+  public Optional<String> nextZone(String zone, Collection<String> hosts) {
+    Set<String> passed = new HashSet<>(Set.of(zone));
+    String last = zone;
+    Optional<ReceiverAction> next = find(Action.CHANGE_ZONE, last, hosts);
+    while (next.isPresent()) {
+      last = next.get().rule().zone().orElseThrow();
+      if (!passed.add(last)) {
+        return Optional.empty();
+      }
+      next = find(Action.CHANGE_ZONE, last, hosts);
+    }
+    return last.equals(zone) ? Optional.empty() : Optional.of(last);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ReceiverActions actions && actions.all.equals(all);
+  }
+
+  @Override
+  public int hashCode() {
+    return all.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return all.toString();
+  }
+}

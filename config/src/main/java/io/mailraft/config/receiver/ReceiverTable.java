@@ -1,0 +1,211 @@
+package io.mailraft.config.receiver;
+
+import io.mailraft.config.value.DomainPattern;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+
+/**
+ * One section {@code receivers}, with the section {@code throttles} whose limits apply where {@code
+ * receivers} has none. Finds the entries that match a domain or its MX hosts. Immutable.
+ */
+public final class ReceiverTable {
+  /** A table without entries. */
+  public static final ReceiverTable NONE = new ReceiverTable(Map.of(), Throttles.NONE);
+
+  /** Order of patterns for several names: exact names first, then the longest wildcard. */
+  private static final Comparator<DomainPattern> MOST_SPECIFIC_FIRST =
+      Comparator.comparing(DomainPattern::subdomains)
+          .thenComparingInt(pattern -> -pattern.domain().length());
+
+  private final Map<String, Receiver> entries;
+  private final Throttles throttles;
+  private final Map<DomainPattern, Rules> domains = new HashMap<>();
+  private final Map<DomainPattern, Rules> hosts = new HashMap<>();
+  private final Map<String, Rules> rules = new HashMap<>();
+  private final int connectionsMin;
+  private final Optional<Duration> expiryMin;
+  private final Optional<Duration> hostExpiryMax;
+  private final Optional<RetrySchedule> hostRetryMax;
+
+  /**
+   * Limits and settings of the sections for one pattern.
+   *
+   * @param rate limits that contain the rate. If they contain none, the rate is unlimited: no less
+   *     specific entry applies. Empty if the pattern does not define the rate
+   * @param connections the same for the number of connections
+   * @param settings all other settings
+   */
+  public record Rules(
+      String pattern,
+      Optional<Throttle> rate,
+      Optional<Throttle> connections,
+      ReceiverSettings settings) {}
+
+  /**
+   * @param entries by pattern, in the order of the section
+   * @param throttles section {@code throttles}; an entry defines both limits of its pattern, even
+   *     if it has only one of them
+   */
+  public ReceiverTable(Map<String, Receiver> entries, Throttles throttles) {
+    this.entries = Collections.unmodifiableMap(new LinkedHashMap<>(entries));
+    this.throttles = throttles;
+    Set<String> patterns = new HashSet<>(entries.keySet());
+    patterns.addAll(throttles.entries().keySet());
+    patterns.forEach(this::add);
+    this.connectionsMin =
+        rules.values().stream()
+            .flatMap(found -> found.connections().stream())
+            .mapToInt(limits -> limits.connections().orElse(Integer.MAX_VALUE))
+            .min()
+            .orElse(Integer.MAX_VALUE);
+    this.expiryMin =
+        rules.values().stream()
+            .flatMap(found -> found.settings().given(ReceiverKey.EXPIRE_AFTER).stream())
+            .min(Comparator.naturalOrder());
+    this.hostExpiryMax = hostMax(ReceiverKey.EXPIRE_AFTER, (a, b) -> a.compareTo(b) >= 0 ? a : b);
+    this.hostRetryMax = hostMax(ReceiverKey.RETRY, RetrySchedule::longer);
+  }
+
+  private void add(String pattern) {
+    Optional<Receiver> receiver = Optional.ofNullable(entries.get(pattern));
+    Optional<Throttle> limits = receiver.flatMap(Receiver::limits);
+    Optional<Throttle> throttle = throttles.entry(pattern);
+    Rules found =
+        new Rules(
+            pattern,
+            limits.filter(own -> own.rate().isPresent()).or(() -> throttle),
+            limits.filter(own -> own.connections().isPresent()).or(() -> throttle),
+            receiver.map(Receiver::settings).orElse(ReceiverSettings.BUILT_IN));
+    rules.put(pattern, found);
+    if (pattern.startsWith(Throttle.MX)) {
+      hosts.put(DomainPattern.parse(pattern.substring(Throttle.MX.length())), found);
+    } else if (!pattern.equals(Throttle.DEFAULT)) {
+      domains.put(DomainPattern.parse(pattern), found);
+    }
+  }
+
+  private <T> Optional<T> hostMax(ReceiverKey<T> key, BinaryOperator<T> max) {
+    return hosts.values().stream().flatMap(host -> host.settings().given(key).stream()).reduce(max);
+  }
+
+  /** Returns the entries of {@code receivers} by pattern, in the order of the section. */
+  public Map<String, Receiver> entries() {
+    return entries;
+  }
+
+  /** Returns the section {@code throttles}. */
+  public Throttles throttles() {
+    return throttles;
+  }
+
+  public boolean isEmpty() {
+    return rules.isEmpty();
+  }
+
+  /** Returns whether mail for different domains can have different settings on the same site. */
+  public boolean hasDomains() {
+    return !domains.isEmpty();
+  }
+
+  /** Returns the rules of a pattern. */
+  public Optional<Rules> rules(String pattern) {
+    return Optional.ofNullable(rules.get(pattern));
+  }
+
+  /**
+   * Returns the rules of the entry that a counter of {@link Throttle#counter} names.
+   *
+   * @param zones returns the table of a zone
+   * @param general table of the document
+   */
+  public static Optional<Rules> ofCounter(
+      String counter, Function<String, ReceiverTable> zones, ReceiverTable general) {
+    String entry = Throttle.entryOf(counter);
+    return Throttle.zoneOf(entry).map(zones).orElse(general).rules(Throttle.patternOf(entry));
+  }
+
+  /** Returns the smallest limit on connections. */
+  public int connectionsMin() {
+    return connectionsMin;
+  }
+
+  /** Returns the shortest {@code expireAfter} of all entries. */
+  public Optional<Duration> expiryMin() {
+    return expiryMin;
+  }
+
+  /** Returns the longest {@code expireAfter} of all {@code mx:} entries. */
+  public Optional<Duration> hostExpiryMax() {
+    return hostExpiryMax;
+  }
+
+  /** Returns a schedule whose waits are the longest of all {@code mx:} entries. */
+  public Optional<RetrySchedule> hostRetryMax() {
+    return hostRetryMax;
+  }
+
+  private Map<DomainPattern, Rules> table(boolean ofHosts) {
+    return ofHosts ? hosts : domains;
+  }
+
+  /**
+   * Returns the rules of several tables that match one of the names, the most specific pattern
+   * first. For the same pattern, rules of the first table come first.
+   *
+   * @param ofHosts whether the names are MX hosts
+   */
+  public static List<Rules> matching(
+      List<ReceiverTable> tables, List<String> names, boolean ofHosts) {
+    if (tables.stream().allMatch(table -> table.table(ofHosts).isEmpty())) {
+      return List.of();
+    }
+    List<DomainPattern> patterns = new ArrayList<>();
+    for (String name : names) {
+      patterns.add(new DomainPattern(name, false));
+      for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+        patterns.add(new DomainPattern(name.substring(dot + 1), true));
+      }
+    }
+    if (names.size() > 1) {
+      patterns = patterns.stream().distinct().sorted(MOST_SPECIFIC_FIRST).toList();
+    }
+    List<Rules> found = new ArrayList<>(2);
+    for (DomainPattern pattern : patterns) {
+      for (ReceiverTable table : tables) {
+        Rules match = table.table(ofHosts).get(pattern);
+        if (match != null) {
+          found.add(match);
+        }
+      }
+    }
+    return found;
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof ReceiverTable table
+        && table.entries.equals(entries)
+        && table.throttles.equals(throttles);
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * entries.hashCode() + throttles.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return entries.values() + " " + throttles;
+  }
+}

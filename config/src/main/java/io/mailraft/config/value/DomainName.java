@@ -1,0 +1,126 @@
+package io.mailraft.config.value;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import java.util.Optional;
+
+/**
+ * Canonical form of a domain name, used to compare, queue and count: lower case, labels in other
+ * scripts as A-labels ({@code xn--...}), no final dot.
+ */
+public final class DomainName {
+  private static final int DOMAIN_CHARS_MAX = 253;
+  private static final int LABEL_CHARS_MAX = 63;
+
+  /** Splits at dots, and at the full stops of other scripts that UTS #46 maps to dots. */
+  private static final Splitter LABELS = Splitter.on(CharMatcher.anyOf(".\u3002\uFF0E\uFF61"));
+
+  private DomainName() {}
+
+  /** Returns the canonical form of a domain; empty if the text is not a valid domain name. */
+  public static Optional<String> of(String text) {
+    if (text.isEmpty() || text.length() > DOMAIN_CHARS_MAX) {
+      return Optional.empty();
+    }
+    return isPlain(text) ? Optional.of(text) : spelled(text);
+  }
+
+  /**
+   * Returns whether the canonical form replaces characters of a domain, except for the case of
+   * ASCII letters and the encoding as A-labels. Examples are full-width letters and the Kelvin
+   * sign.
+   */
+  public static boolean isVariant(String text) {
+    return !Idna.map(text).equals(AsciiCase.lower(text)) || text.indexOf('\u3002') >= 0;
+  }
+
+  /**
+   * Returns a text with domains as programs with IDNA2003 read it. They replace more letters than
+   * the canonical form, such as sharp s by ss.
+   */
+  public static String folded(String text) {
+    return isAscii(text) ? text : Idna.fold(text);
+  }
+
+  /**
+   * Returns whether the text is canonical already, as nearly every domain is. This check avoids
+   * splitting the name into labels.
+   */
+  private static boolean isPlain(String text) {
+    boolean letter = false;
+    char before = '.';
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c >= 'a' && c <= 'z') {
+        letter = true;
+      } else if (c == '.') {
+        if (before == '.' || before == '-') {
+          return false;
+        }
+        letter = false;
+      } else if (c == '-' ? before == '.' : !(c >= '0' && c <= '9')) {
+        return false;
+      }
+      before = c;
+    }
+    // Names with a numeric last label or a long label need the full check.
+    return letter && before != '-' && !hasLongLabel(text);
+  }
+
+  private static boolean hasLongLabel(String text) {
+    if (text.length() <= LABEL_CHARS_MAX) {
+      return false;
+    }
+    int start = 0;
+    for (int dot = text.indexOf('.'); dot >= 0; dot = text.indexOf('.', start)) {
+      if (dot - start > LABEL_CHARS_MAX) {
+        return true;
+      }
+      start = dot + 1;
+    }
+    return text.length() - start > LABEL_CHARS_MAX;
+  }
+
+  private static Optional<String> spelled(String text) {
+    StringBuilder domain = new StringBuilder(text.length());
+    String last = "";
+    for (String label : LABELS.split(text)) {
+      Optional<String> ascii =
+          isAscii(label) ? Optional.of(AsciiCase.lower(label)) : Idna.toALabel(label);
+      if (ascii.isEmpty() || !isLabel(ascii.get())) {
+        return Optional.empty();
+      }
+      last = ascii.get();
+      domain.append(domain.isEmpty() ? "" : ".").append(last);
+    }
+    boolean numeric = last.chars().allMatch(c -> c >= '0' && c <= '9');
+    return numeric || domain.length() > DOMAIN_CHARS_MAX
+        ? Optional.empty()
+        : Optional.of(domain.toString());
+  }
+
+  /**
+   * Returns whether a label has only letters, digits, inner hyphens, and underscores, which some
+   * real domains have.
+   */
+  private static boolean isLabel(String label) {
+    int length = label.length();
+    if (length == 0
+        || length > LABEL_CHARS_MAX
+        || label.charAt(0) == '-'
+        || label.charAt(length - 1) == '-') {
+      return false;
+    }
+    for (int i = 0; i < length; i++) {
+      char c = label.charAt(i);
+      if (!(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && c != '-' && c != '_') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isAscii(String text) {
+    return text.chars().allMatch(c -> c < 0x80);
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Reading of YAML, with limits on its size and depth. Readers get values from a {@link
+ * io.mailraft.config.yaml.YamlSection}.
+ */
+@NullMarked
+package io.mailraft.config.yaml;
+
+import org.jspecify.annotations.NullMarked;

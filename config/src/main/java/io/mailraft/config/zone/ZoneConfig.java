@@ -1,0 +1,85 @@
+package io.mailraft.config.zone;
+
+import io.mailraft.config.receiver.ReceiverTable;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.config.value.Rate;
+import java.util.Optional;
+
+/**
+ * A sending zone.
+ *
+ * @param name name of the zone; 1 to 63 of {@code a-z 0-9 - _}
+ * @param connections maximum number of open connections of this zone, over all nodes
+ * @param host fixed next hop, a name or an address; if absent, MX records determine the hosts
+ * @param port port of the next hop, or of every MX host
+ * @param routing rules that assign mail to this zone
+ * @param pool source addresses of the zone
+ * @param throttle maximum rate of the whole zone, over all nodes
+ * @param receivers settings for receivers that apply to this zone only
+ * @param security TLS and login of the zone's connections
+ */
+public record ZoneConfig(
+    String name,
+    int connections,
+    Optional<String> host,
+    int port,
+    ZoneRouting routing,
+    ZonePool pool,
+    Optional<Rate> throttle,
+    ReceiverTable receivers,
+    ZoneSecurity security) {
+
+  /** Creates a zone with the default security. */
+  public ZoneConfig(
+      String name,
+      int connections,
+      Optional<String> host,
+      int port,
+      ZoneRouting routing,
+      ZonePool pool,
+      Optional<Rate> throttle,
+      ReceiverTable receivers) {
+    this(name, connections, host, port, routing, pool, throttle, receivers, ZoneSecurity.DEFAULT);
+  }
+
+  /** Returns the same zone with other security. */
+  public ZoneConfig with(ZoneSecurity other) {
+    return new ZoneConfig(name, connections, host, port, routing, pool, throttle, receivers, other);
+  }
+
+  /** Creates a zone without settings for receivers. */
+  public ZoneConfig(
+      String name,
+      int connections,
+      Optional<String> host,
+      int port,
+      ZoneRouting routing,
+      ZonePool pool,
+      Optional<Rate> throttle) {
+    this(name, connections, host, port, routing, pool, throttle, ReceiverTable.NONE);
+  }
+
+  /** Creates a zone without routing rules, pool and rate. */
+  public ZoneConfig(String name, int connections, Optional<String> host, int port) {
+    this(name, connections, host, port, ZoneRouting.NONE);
+  }
+
+  /** Returns this zone with a fixed next hop, and without a pool, TLS, login and receivers. */
+  public ZoneConfig withNextHop(HostPort nextHop) {
+    return new ZoneConfig(
+        name,
+        connections,
+        Optional.of(nextHop.host()),
+        nextHop.port(),
+        routing,
+        ZonePool.NONE,
+        throttle,
+        ReceiverTable.NONE);
+  }
+
+  /** Creates a zone without a pool and a rate. */
+  public ZoneConfig(
+      String name, int connections, Optional<String> host, int port, ZoneRouting routing) {
+    this(name, connections, host, port, routing, ZonePool.NONE, Optional.empty());
+  }
+}

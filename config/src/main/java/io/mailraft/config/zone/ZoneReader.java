@@ -1,0 +1,72 @@
+package io.mailraft.config.zone;
+
+import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.receiver.ReceiverReader;
+import io.mailraft.config.receiver.ReceiverTable;
+import io.mailraft.config.receiver.Throttles;
+import io.mailraft.config.value.HostNames;
+import io.mailraft.config.value.Rate;
+import io.mailraft.config.value.TextForm;
+import io.mailraft.config.yaml.YamlSection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Reader of the section {@code zones}. */
+public final class ZoneReader {
+  static final String DEFAULT = "default";
+  private static final TextForm NAME = TextForm.of("a-z0-9_-", 1, 63);
+  private static final int ZONES_MAX = 1000;
+  private static final int CONNECTIONS_MAX = 100_000;
+  private static final int CONNECTIONS = 50;
+  private static final int SMTP_PORT = 25;
+
+  private ZoneReader() {}
+
+  public static Map<String, ZoneConfig> zones(YamlSection section) {
+    Map<String, ZoneConfig> zones = new LinkedHashMap<>();
+    RoutingReader routing = new RoutingReader();
+    PoolReader pools = new PoolReader();
+    List<String> names = section.keys();
+    if (names.size() > ZONES_MAX) {
+      section.refuse(names.get(ZONES_MAX), "more than " + ZONES_MAX + " zones");
+    }
+    for (String name : names) {
+      if (!NAME.matches(name)) {
+        section.refuse(name, "a zone's name has 1 to 63 characters (a-z, 0-9, -, _)");
+      }
+      zones.put(name, zone(name, section.section(name), routing, pools));
+    }
+    zones.computeIfAbsent(
+        DEFAULT, name -> new ZoneConfig(name, CONNECTIONS, Optional.empty(), SMTP_PORT));
+    return zones;
+  }
+
+  private static ZoneConfig zone(
+      String name, YamlSection section, RoutingReader routing, PoolReader pools) {
+    ZoneConfig zone =
+        new ZoneConfig(
+            name,
+            section.integer("connections", CONNECTIONS, 1, CONNECTIONS_MAX),
+            section.value("host", ZoneReader::host),
+            section.integer("port", SMTP_PORT, 1, 65_535),
+            routing.read(name, section),
+            pools.read(name, section),
+            section.value("throttle", Rate::parse),
+            new ReceiverTable(
+                ReceiverReader.receivers(section.section("receivers"), Optional.of(name)),
+                Throttles.NONE),
+            ZoneSecurityReader.read(section));
+    section.end();
+    return zone;
+  }
+
+  private static String host(String text) {
+    if (!HostNames.isHost(text)) {
+      throw new IllegalArgumentException(
+          ConfigProblems.quoted(text) + " is neither a host name nor an address");
+    }
+    return text;
+  }
+}

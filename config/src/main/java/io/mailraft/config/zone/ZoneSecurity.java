@@ -1,0 +1,48 @@
+package io.mailraft.config.zone;
+
+import io.mailraft.config.value.TlsLevel;
+import java.util.Optional;
+
+/**
+ * Protection of a zone's connections. All settings except {@code tls} are for a zone with a fixed
+ * next hop.
+ *
+ * @param tls level of TLS; empty for the default
+ * @param implicitTls whether TLS begins with the connection (RFC 8314), without STARTTLS
+ * @param certificateName name in the certificate, if it is not the name of the host
+ * @param certificateSha256 fingerprint of the only accepted certificate, in lower-case hex
+ * @param login login at the host; empty if it needs none
+ */
+public record ZoneSecurity(
+    Optional<TlsLevel> tls,
+    boolean implicitTls,
+    Optional<String> certificateName,
+    Optional<String> certificateSha256,
+    Optional<Login> login) {
+
+  /** The default level of TLS, and no login. */
+  public static final ZoneSecurity DEFAULT =
+      new ZoneSecurity(
+          Optional.empty(), false, Optional.empty(), Optional.empty(), Optional.empty());
+
+  /**
+   * Login with SMTP AUTH (RFC 4954).
+   *
+   * @param secret name of the secret that contains the password
+   */
+  public record Login(String user, String secret) {}
+
+  /**
+   * Returns the level for a fixed next hop. Without {@code tls}, a password is sent only to a
+   * verified host, and a connection with implicit TLS never becomes clear text.
+   */
+  public TlsLevel nextHopTls() {
+    if (tls.isPresent()) {
+      return tls.get();
+    }
+    if (login.isPresent() || certificateName.isPresent()) {
+      return TlsLevel.VERIFY;
+    }
+    return implicitTls ? TlsLevel.REQUIRE : TlsLevel.OPPORTUNISTIC;
+  }
+}

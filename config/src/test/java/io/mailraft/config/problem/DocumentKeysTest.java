@@ -1,0 +1,134 @@
+package io.mailraft.config.problem;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.mailraft.config.document.ClusterDocumentReader;
+import io.mailraft.config.yaml.YamlDocument;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Every key and value of the cluster document that is newer than the last release has its format
+ * level.
+ */
+final class DocumentKeysTest {
+
+  private static String resource(String name) throws IOException {
+    try (InputStream in = DocumentKeysTest.class.getResourceAsStream(name)) {
+      return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  private static Map<String, Boolean> known() throws Exception {
+    ConfigProblems problems = new ConfigProblems("all-keys.yaml");
+    YamlDocument.read(
+        resource("all-keys.yaml"),
+        problems,
+        root -> {
+          root.integer("version", 1, 1, 100);
+          return ClusterDocumentReader.read(root);
+        });
+    problems.throwIfAny();
+    return problems.keys().known();
+  }
+
+  private static List<String> problems(
+      Map<String, Boolean> known, Set<String> released, int level, Map<String, Integer> since) {
+    List<String> problems = new ArrayList<>();
+    known.forEach(
+        (path, used) -> {
+          int declared = since.getOrDefault(path, 0);
+          if (!used && !path.contains("=")) {
+            problems.add("add to all-keys.yaml: " + path);
+          }
+          if (!released.contains(path) && declared != level + 1) {
+            problems.add("new, so add to DocumentKeys.SINCE with " + (level + 1) + ": " + path);
+          } else if (released.contains(path) && declared > level) {
+            problems.add("released already with level " + level + ": " + path);
+          }
+        });
+    released.stream()
+        .filter(path -> !known.containsKey(path))
+        .forEach(path -> problems.add("released, so documents in use may hold it: " + path));
+    return problems;
+  }
+
+  @Test
+  void new_keys_and_words_declare_their_level() throws Exception {
+    Map<String, Boolean> known = known();
+    // The next release copies this file with packaging/test-data.
+    Files.write(
+        Files.createDirectories(Path.of("target")).resolve("document-keys.txt"), known.keySet());
+    int level = 0;
+    while (!resource("document-keys-" + (level + 1) + ".txt").isEmpty()) {
+      level++;
+    }
+    Set<String> released =
+        resource("document-keys-" + level + ".txt")
+            .lines()
+            .filter(line -> !line.startsWith("#"))
+            .collect(Collectors.toCollection(TreeSet::new));
+    List<String> problems =
+        problems(
+            known,
+            released,
+            level,
+            known.keySet().stream().collect(Collectors.toMap(path -> path, DocumentKeys::since)));
+    if (!problems.isEmpty()) {
+      fail(
+          "older nodes would not understand the cluster document; see docs/internals/format-changes.md:\n"
+              + String.join("\n", problems));
+    }
+  }
+
+  @Test
+  void the_web_console_completes_all_keys_and_words() throws Exception {
+    assertThat(resource("document-keys.txt").lines())
+        .as("document-keys.txt; target/document-keys.txt has the present keys")
+        .containsExactlyElementsOf(known().keySet());
+  }
+
+  @Test
+  void a_forgotten_level_a_missing_sample_and_a_removed_key_are_found() {
+    Map<String, Boolean> known = Map.of("zones.*.port", true, "zones.*.pace", false);
+    assertThat(problems(known, Set.of("zones.*.port", "zones.*.host"), 3, Map.of()))
+        .containsExactly(
+            "add to all-keys.yaml: zones.*.pace",
+            "new, so add to DocumentKeys.SINCE with 4: zones.*.pace",
+            "released, so documents in use may hold it: zones.*.host");
+    assertThat(problems(Map.of("a", true), Set.of(), 3, Map.of("a", 4))).isEmpty();
+  }
+
+  @Test
+  void keys_have_stars_for_names_and_words_stand_behind_their_key() throws Exception {
+    assertThat(known())
+        .containsEntry("zones.*.pool[].warmup.perDay", true)
+        .containsEntry("quotas.accounts.*.unlimited", true)
+        .containsEntry("throttles.*.per=zone", true)
+        .containsEntry("throttles.*.per=source", false);
+  }
+
+  @Test
+  void a_newer_key_is_found_with_its_line() {
+    DocumentKeys keys = new DocumentKeys(Map.of("zones.*.pace", 2, "zones.*.ipv6=only", 1));
+    keys.add("zones.*.pace", true, 4);
+    keys.add("zones.*.ipv6=only", true, 3);
+    keys.add("zones.*.port", true, 2);
+    assertThat(keys.newerThan(0))
+        .extracting(DocumentKeys.NewKey::text)
+        .containsExactly("zones.*.pace (line 4)", "zones.*.ipv6=only (line 3)");
+    assertThat(keys.newerThan(1)).hasSize(1);
+    assertThat(keys.newerThan(2)).isEmpty();
+  }
+}

@@ -1,0 +1,102 @@
+package io.mailraft.config.receiver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentWriter;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.value.SitePattern;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Rules for refusals, and the actions that they start. */
+final class AutomationTest {
+  private static ClusterDocumentSettings parse(String rules) throws ConfigException {
+    String document =
+        "zones: { relay: {} }\nreceivers: { default: { automation: [" + rules + "] } }\n";
+    return ClusterDocumentYaml.parse(document, "test");
+  }
+
+  private static Automation automation(String rules) throws ConfigException {
+    return parse(rules)
+        .receivers()
+        .entries()
+        .values()
+        .iterator()
+        .next()
+        .settings()
+        .get(ReceiverKey.AUTOMATION);
+  }
+
+  @Test
+  void a_list_replaces_the_default_rules_of_its_own_categories_only() throws Exception {
+    Automation automation = automation("{ when: rate_limited, do: nothing }");
+    assertThat(automation.rules(ReplyCategory.RATE_LIMITED))
+        .extracting(AutomationRule::action)
+        .containsExactly(Action.NOTHING);
+    assertThat(automation.rules(ReplyCategory.IP_BLOCKLISTED))
+        .isEqualTo(Automation.BUILT_IN.rules(ReplyCategory.IP_BLOCKLISTED));
+    assertThat(automation.pause(ReplyCategory.IP_BLOCKLISTED, Duration.ofHours(6)))
+        .contains(Duration.ofHours(6));
+  }
+
+  @Test
+  void a_document_keeps_its_rules_when_it_is_written() throws Exception {
+    ClusterDocumentSettings settings =
+        parse("{ when: policy, times: 5, within: 1h, do: change_zone, zone: relay, for: 2h }");
+    assertThat(ClusterDocumentYaml.parse(new ClusterDocumentWriter().write(settings), "written"))
+        .isEqualTo(settings);
+  }
+
+  @Test
+  void invalid_rules_are_refused_with_a_remedy() {
+    assertThatThrownBy(() -> parse("{ when: spam, do: alert }"))
+        .hasMessageContaining("spam_content");
+    assertThatThrownBy(() -> parse("{ when: policy, do: change_zone }"))
+        .hasMessageContaining("name the zone through which the mail continues");
+    assertThatThrownBy(() -> parse("{ when: policy, do: alert, zone: relay }"))
+        .hasMessageContaining("needs do: change_zone");
+    assertThatThrownBy(() -> parse("{ when: policy, do: change_zone, zone: rely }"))
+        .hasMessageContaining("names the unknown zone 'rely'");
+  }
+
+  private static ReceiverAction passing(String from, String to) {
+    AutomationRule rule =
+        new AutomationRule(
+            ReplyCategory.POLICY,
+            1,
+            Duration.ofMinutes(1),
+            Action.CHANGE_ZONE,
+            Optional.of(Duration.ofHours(1)),
+            Optional.of(to));
+    return new ReceiverAction(
+        from, rule, from, "*.example.net", "", Optional.empty(), "550 5.7.1 No", 0, 0);
+  }
+
+  @Test
+  void names_of_sites_have_a_port_only_if_it_is_not_25() {
+    for (String host : List.of("mx.example.net", "*.example.net", "192.0.2.1", "2001:db8::1")) {
+      assertThat(SitePattern.withPort(host, 25)).isEqualTo(host);
+      assertThat(SitePattern.withoutPort(host)).isEqualTo(host);
+      assertThat(SitePattern.withoutPort(SitePattern.withPort(host, 2525))).isEqualTo(host);
+    }
+    assertThat(SitePattern.matches("*.example.net:2525", "mx.example.net:2525")).isTrue();
+    assertThat(SitePattern.matches("*.example.net", "mx.example.net:2525")).isFalse();
+  }
+
+  @Test
+  void mail_stays_if_zones_pass_it_to_each_other() {
+    List<String> hosts = List.of("mx1.example.net");
+    ReceiverActions chain = new ReceiverActions(List.of(passing("a", "b"), passing("b", "c")));
+    assertThat(chain.nextZone("a", hosts)).contains("c");
+    assertThat(chain.nextZone("c", hosts)).isEmpty();
+    assertThat(chain.nextZone("a", List.of("mx1.example.org"))).isEmpty();
+    ReceiverActions circle = new ReceiverActions(List.of(passing("a", "b"), passing("b", "a")));
+    assertThat(circle.nextZone("a", hosts)).isEmpty();
+  }
+}

@@ -1,9 +1,0 @@
-/**
- * Header fields and transfer encodings (RFC 2045, RFC 2046), as bytes and streamed. {@link
- * io.mailraft.delivery.mime.SevenBitConverter} converts messages for hosts that do not accept them
- * as they are.
- */
-@NullMarked
-package io.mailraft.delivery.mime;
-
-import org.jspecify.annotations.NullMarked;

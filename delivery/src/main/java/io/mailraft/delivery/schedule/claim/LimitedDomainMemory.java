@@ -1,0 +1,46 @@
+package io.mailraft.delivery.schedule.claim;
+
+import io.mailraft.delivery.route.Route;
+
+/**
+ * Memory for the limited domains of all zones. Their claims are outside the zones' windows, and
+ * each leader of a shard gets all of them in one frame. Thread-safe.
+ */
+public final class LimitedDomainMemory {
+  /** Maximum on any heap. It keeps the list of limits and claims below the size of a frame. */
+  private static final long BYTES_MAX = 64L << 20;
+
+  private static final int HEAP_DIVISOR = 8;
+
+  /** Estimate for a claim with its envelope, a site, and the limit in each shard. */
+  private static final int DOMAIN_BYTES = 4096;
+
+  /** Number of copies of the domain's name and of the names of its hosts. */
+  private static final int COPIES = 4;
+
+  private final long bytesMax =
+      Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+  private long bytes;
+
+  /**
+   * Reserves the memory of a domain, and returns whether there was room.
+   *
+   * @param large whether the domain's site has many domains; such sites share half of the memory
+   */
+  public synchronized boolean reserve(DomainClaims domain, boolean large) {
+    int hostChars = domain.route.map(Route.ToSite::key).map(String::length).orElse(0);
+    int needed = DOMAIN_BYTES + COPIES * (domain.domain().length() + hostChars);
+    if (bytes + needed > (large ? bytesMax / 2 : bytesMax)) {
+      return false;
+    }
+    bytes += needed;
+    domain.reservedBytes = needed;
+    return true;
+  }
+
+  /** Releases the memory of a domain. */
+  public synchronized void release(DomainClaims domain) {
+    bytes -= domain.reservedBytes;
+    domain.reservedBytes = 0;
+  }
+}

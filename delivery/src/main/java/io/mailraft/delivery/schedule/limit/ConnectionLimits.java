@@ -1,0 +1,223 @@
+package io.mailraft.delivery.schedule.limit;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Counters of an engine's connections under each connection limit of the throttles, over all zones
+ * and sites. Thread-safe. The lock of this class is taken under zones' locks, and no other lock is
+ * taken under it.
+ *
+ * <p>A claimant that reaches a limit waits in the queue of that limit only, so it never blocks
+ * capacity of another limit. When a connection closes, its place is offered to the first claimant
+ * of the queue for one second. While claimants wait, idle connections under the limit are closed.
+ */
+public final class ConnectionLimits {
+  private static final long OFFER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A site and source that may need a connection. Called on another thread, without locks. */
+  public interface Claimant {
+    /** Called when the limit may have room. */
+    void roomForConnection();
+  }
+
+  /** A connection under limits that can be closed while it is idle. */
+  public interface Holder {
+    /** Closes the connection if it is idle. Called on another thread, without locks. */
+    void yieldIfIdle();
+  }
+
+  private static final class Counted {
+    private int open;
+    private final LinkedHashSet<Claimant> queue = new LinkedHashSet<>();
+    private final LinkedHashSet<Holder> idle = new LinkedHashSet<>();
+    private Optional<Claimant> offered = Optional.empty();
+    private long offerEndsNanos;
+
+    private boolean unused() {
+      return open == 0 && queue.isEmpty() && idle.isEmpty() && offered.isEmpty();
+    }
+
+    /**
+     * Returns whether one more connection fits. A place that is offered to another claimant counts
+     * as used.
+     */
+    private boolean hasRoom(int limit, Claimant claimant, long now) {
+      boolean reserved =
+          offered.isPresent() && !offered.get().equals(claimant) && now - offerEndsNanos < 0;
+      return open + (reserved ? 1 : 0) < limit;
+    }
+  }
+
+  private final Executor executor;
+  private final Map<String, Counted> counters = new HashMap<>();
+  private final Map<Claimant, String> waiting = new HashMap<>();
+
+  /**
+   * @param executor runs claimants and holders; must not run them in the calling thread
+   */
+  public ConnectionLimits(Executor executor) {
+    this.executor = executor;
+  }
+
+  /**
+   * Counts one more connection under all limits. If a limit is reached, nothing is counted, and the
+   * claimant waits in the queue of that limit.
+   *
+   * @return name of the limit that is reached; empty if the connection was counted
+   */
+  public synchronized Optional<String> enter(
+      List<SiteLimits.ConnectionCap> caps, Claimant claimant) {
+    long now = System.nanoTime();
+    for (SiteLimits.ConnectionCap cap : caps) {
+      Counted counted = counters.computeIfAbsent(cap.counter(), name -> new Counted());
+      if (!counted.hasRoom(cap.limit(), claimant, now)) {
+        enqueue(cap.counter(), counted, claimant);
+        return Optional.of(cap.counter());
+      }
+    }
+    for (SiteLimits.ConnectionCap cap : caps) {
+      counters.computeIfAbsent(cap.counter(), name -> new Counted()).open++;
+    }
+    withdraw(claimant);
+    return Optional.empty();
+  }
+
+  private void enqueue(String counter, Counted counted, Claimant claimant) {
+    if (!counter.equals(waiting.get(claimant))) {
+      withdraw(claimant);
+      waiting.put(claimant, counter);
+    }
+    if (counted.queue.add(claimant) && !counted.idle.isEmpty()) {
+      Holder oldest = counted.idle.removeFirst();
+      executor.execute(oldest::yieldIfIdle);
+    }
+  }
+
+  /** Removes a claimant that no longer needs a connection from the queue. */
+  public synchronized void withdraw(Claimant claimant) {
+    String counter = waiting.remove(claimant);
+    if (counter != null) {
+      Counted counted = counters.get(counter);
+      if (counted != null) {
+        counted.queue.remove(claimant);
+        if (counted.offered.filter(claimant::equals).isPresent()) {
+          counted.offered = Optional.empty();
+          offer(counted);
+        }
+        forget(counter, counted);
+      }
+    }
+  }
+
+  /** Removes a closed connection from the counters. */
+  public synchronized void leave(List<SiteLimits.ConnectionCap> caps) {
+    for (SiteLimits.ConnectionCap cap : caps) {
+      Counted counted = counters.get(cap.counter());
+      if (counted != null) {
+        counted.open--;
+        offer(counted);
+        forget(cap.counter(), counted);
+      }
+    }
+  }
+
+  /** Counts a connection under other limits, even if they are reached. */
+  public synchronized void recount(
+      List<SiteLimits.ConnectionCap> before, List<SiteLimits.ConnectionCap> after) {
+    for (SiteLimits.ConnectionCap cap : after) {
+      counters.computeIfAbsent(cap.counter(), name -> new Counted()).open++;
+    }
+    leave(before);
+  }
+
+  private void offer(Counted counted) {
+    long now = System.nanoTime();
+    boolean free = counted.offered.isEmpty() || now - counted.offerEndsNanos >= 0;
+    if (free && !counted.queue.isEmpty()) {
+      Claimant first = counted.queue.removeFirst();
+      counted.offered = Optional.of(first);
+      counted.offerEndsNanos = now + OFFER_NANOS;
+      executor.execute(first::roomForConnection);
+    }
+  }
+
+  private void forget(String counter, Counted counted) {
+    if (counted.unused()) {
+      counters.remove(counter);
+    }
+  }
+
+  /** Called when a counted connection becomes idle. */
+  public synchronized void idle(List<SiteLimits.ConnectionCap> caps, Holder holder) {
+    for (SiteLimits.ConnectionCap cap : caps) {
+      Counted counted = counters.get(cap.counter());
+      if (counted != null) {
+        counted.idle.add(holder);
+      }
+    }
+  }
+
+  /** Called when a connection is no longer idle. */
+  public synchronized void busy(List<SiteLimits.ConnectionCap> caps, Holder holder) {
+    for (SiteLimits.ConnectionCap cap : caps) {
+      Counted counted = counters.get(cap.counter());
+      if (counted != null) {
+        counted.idle.remove(holder);
+        forget(cap.counter(), counted);
+      }
+    }
+  }
+
+  /** Returns the largest number of connections above one of the limits; 0 if there are none. */
+  public synchronized int excess(List<SiteLimits.ConnectionCap> caps) {
+    int excess = 0;
+    for (SiteLimits.ConnectionCap cap : caps) {
+      Counted counted = counters.get(cap.counter());
+      if (counted != null) {
+        excess = Math.max(excess, counted.open - cap.limit());
+      }
+    }
+    return excess;
+  }
+
+  /** Returns whether another claimant waits for one of the limits. */
+  public synchronized boolean wanted(List<SiteLimits.ConnectionCap> caps, Claimant self) {
+    for (SiteLimits.ConnectionCap cap : caps) {
+      Counted counted = counters.get(cap.counter());
+      if (counted != null && counted.queue.size() > (counted.queue.contains(self) ? 1 : 0)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the number of connections under a limit. */
+  synchronized int open(String counter) {
+    Counted counted = counters.get(counter);
+    return counted == null ? 0 : counted.open;
+  }
+
+  /** Returns the number of connections by limit, without unused limits. */
+  public synchronized Map<String, Integer> open() {
+    Map<String, Integer> open = new HashMap<>();
+    counters.forEach(
+        (name, counted) -> {
+          if (counted.open > 0) {
+            open.put(name, counted.open);
+          }
+        });
+    return open;
+  }
+
+  /** Returns the names of all limits in memory, for tests. */
+  synchronized List<String> known() {
+    return new ArrayList<>(counters.keySet());
+  }
+}

@@ -1,0 +1,267 @@
+package io.mailraft.delivery.schedule.limit;
+
+import io.mailraft.delivery.SendPermits;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Queue of sites that wait for send permits of the same counters. Thread-safe. The lock of this
+ * class is taken under zones' locks. Only the lock of {@link SendPermits} is taken under it.
+ *
+ * <pre>
+ *   open   -no permit is left-> closed, permits are requested
+ *   closed -permits may be available-> open; the waiting sites are called in turn
+ * </pre>
+ *
+ * <p>The queue starts closed if no permit is available. While it is closed, no site takes permits,
+ * opens a connection or polls. The number of sites that are called at the same time adapts to the
+ * permits: it grows by one for each site that got all that it requested, and is halved, once until
+ * the queue opens again, if a site did not. So permits are not lost while a site opens a
+ * connection, and ten thousand sites do not open connections for one permit. If a called site takes
+ * no permits within {@link #CALL_NANOS}, the next one is called.
+ */
+public final class SendPermitQueue {
+  private static final Logger LOG = LoggerFactory.getLogger(SendPermitQueue.class);
+  private static final int CALLED_FIRST = 4;
+  private static final int CALLED_MAX = 256;
+  private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final List<String> counters;
+  private final SendPermits permits;
+  private final ScheduledExecutorService executor;
+  private final LinkedHashSet<Entry> waiting = new LinkedHashSet<>();
+  private final Map<Entry, Long> called = new LinkedHashMap<>();
+  private volatile boolean closed;
+  private int claims;
+  private int requestedClaims;
+  private long requestedNanos;
+  private int calledMax = CALLED_FIRST;
+  private boolean halved;
+  private boolean timerRunning;
+
+  /** Number of entries of this queue; guarded by {@link SendPermitQueues}. */
+  int entryCount;
+
+  SendPermitQueue(List<String> counters, SendPermits permits, ScheduledExecutorService executor) {
+    this.counters = counters;
+    this.permits = permits;
+    this.executor = executor;
+    this.closed = !permits.ready(counters);
+  }
+
+  public List<String> counters() {
+    return counters;
+  }
+
+  /** A site that uses this queue, whether it waits or not. */
+  public static final class Entry {
+    private final SendPermitQueue queue;
+    private final Runnable onTurn;
+    private volatile boolean waits;
+    private volatile long sinceNanos;
+    private boolean hasTurn;
+    private int claims;
+
+    Entry(SendPermitQueue queue, Runnable onTurn) {
+      this.queue = queue;
+      this.onTurn = onTurn;
+    }
+
+    public SendPermitQueue queue() {
+      return queue;
+    }
+
+    /** Returns whether no permit is available for the site now. */
+    public boolean blocked() {
+      return queue.closed || waits;
+    }
+
+    /**
+     * Returns whether a permit is available for the site. Checks again, because a connection is
+     * opened if it is.
+     */
+    public boolean ready() {
+      return !blocked() && queue.ready();
+    }
+
+    /** Returns whether the site waits in the queue. */
+    public boolean waits() {
+      return waits;
+    }
+
+    /** Returns the start of the wait, by the monotonic clock. */
+    public long sinceNanos() {
+      return sinceNanos;
+    }
+
+    /**
+     * Takes permits for sends that start at once.
+     *
+     * @param fresh whether this is the first use of a connection that was opened for these permits;
+     *     other connections do not overtake waiting sites
+     * @return 0 to most
+     */
+    public int take(int most, boolean fresh) {
+      return queue.take(this, most, fresh);
+    }
+
+    /** Adds the site to the queue, or updates the number of its waiting claims. */
+    public void await(int claims) {
+      queue.await(this, claims);
+    }
+
+    /** Called when the site cannot use its turn, so that the next site is called. */
+    public void pass() {
+      queue.pass(this);
+    }
+
+    /** Removes the site from the queue. */
+    public void leave() {
+      queue.leave(this);
+    }
+  }
+
+  private synchronized int take(Entry permitEntry, int most, boolean fresh) {
+    boolean wasCalled = called.remove(permitEntry) != null;
+    if (closed) {
+      if (wasCalled) {
+        halve();
+      }
+      return 0;
+    }
+    if (!permitEntry.hasTurn && !fresh && !waiting.isEmpty()) {
+      return 0;
+    }
+    int given = permits.take(counters, most);
+    if (given < 0 || given > most) {
+      throw new IllegalStateException("got " + given + " permits, requested " + most);
+    }
+    if (given < most) {
+      closed = true;
+      halve();
+    } else {
+      if (wasCalled) {
+        calledMax = Math.min(CALLED_MAX, calledMax + 1);
+      }
+      if (ready()) {
+        callNext();
+      }
+    }
+    return given;
+  }
+
+  private void halve() {
+    if (!halved) {
+      halved = true;
+      calledMax = Math.max(1, calledMax / 2);
+    }
+  }
+
+  private synchronized boolean ready() {
+    if (!closed && !permits.ready(counters)) {
+      closed = true;
+      if (!waiting.isEmpty()) {
+        requestPermits();
+      }
+    }
+    return !closed;
+  }
+
+  private synchronized void await(Entry permitEntry, int most) {
+    permitEntry.hasTurn = false;
+    called.remove(permitEntry);
+    if (waiting.add(permitEntry)) {
+      permitEntry.sinceNanos = System.nanoTime();
+      permitEntry.waits = true;
+    } else {
+      claims -= permitEntry.claims;
+    }
+    permitEntry.claims = Math.max(1, most);
+    claims += permitEntry.claims;
+    if (closed) {
+      requestPermits();
+    } else {
+      callNext();
+    }
+  }
+
+  /**
+   * Requests permits. Repeats the request if the number of claims has doubled, or after {@link
+   * #REQUEST_NANOS}.
+   */
+  private void requestPermits() {
+    long now = System.nanoTime();
+    if (requestedClaims == 0
+        || claims >= 2 * requestedClaims
+        || now - requestedNanos >= REQUEST_NANOS) {
+      requestedClaims = claims;
+      requestedNanos = now;
+      permits.await(counters, claims, this::onPermits);
+    }
+  }
+
+  private synchronized void onPermits() {
+    closed = false;
+    halved = false;
+    requestedClaims = 0;
+    callNext();
+  }
+
+  private synchronized void pass(Entry permitEntry) {
+    if (called.remove(permitEntry) != null) {
+      callNext();
+    }
+  }
+
+  private synchronized void leave(Entry permitEntry) {
+    permitEntry.hasTurn = false;
+    if (waiting.remove(permitEntry)) {
+      permitEntry.waits = false;
+      claims -= permitEntry.claims;
+    }
+    if (called.remove(permitEntry) != null) {
+      callNext();
+    }
+  }
+
+  private void callNext() {
+    if (waiting.isEmpty() || closed) {
+      return;
+    }
+    long now = System.nanoTime();
+    called.values().removeIf(since -> now - since >= CALL_NANOS);
+    ArrayDeque<Entry> next = new ArrayDeque<>();
+    while (called.size() < calledMax && !waiting.isEmpty()) {
+      Entry permitEntry = waiting.removeFirst();
+      permitEntry.waits = false;
+      permitEntry.hasTurn = true;
+      claims -= permitEntry.claims;
+      called.put(permitEntry, now);
+      next.add(permitEntry);
+    }
+    try {
+      next.forEach(permitEntry -> executor.execute(permitEntry.onTurn));
+      if (!waiting.isEmpty() && !timerRunning) {
+        // A called site may never take its permits.
+        timerRunning = true;
+        var _ = executor.schedule(this::onTimer, CALL_NANOS, TimeUnit.NANOSECONDS);
+      }
+    } catch (RejectedExecutionException e) {
+      LOG.trace("queue not served, the engine is stopping", e);
+    }
+  }
+
+  private synchronized void onTimer() {
+    timerRunning = false;
+    callNext();
+  }
+}

@@ -1,0 +1,5 @@
+/** Limits on connections and rates that a site must observe. */
+@NullMarked
+package io.mailraft.delivery.schedule.limit;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,362 @@
+package io.mailraft.feedback.notification;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.NotificationKind;
+import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.ConfigLoader;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.delivery.SigningPermission;
+import io.mailraft.delivery.SigningPermission.Scope;
+import io.mailraft.ingress.submission.ClientEnvelope;
+import io.mailraft.ingress.submission.ClientInfo;
+import io.mailraft.ingress.submission.IncomingMessage;
+import io.mailraft.ingress.submission.InvalidContentException;
+import io.mailraft.ingress.submission.SenderRights;
+import io.mailraft.ingress.submission.SigningDecision;
+import io.mailraft.ingress.submission.SubmissionContext;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.ingress.submission.ZoneChooser;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.policy.hook.HookException;
+import io.mailraft.policy.hook.RecipientAddress;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.shard.ExpirySettings;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.shard.row.OpenNotification;
+import io.mailraft.queue.store.StoreException;
+import io.mailraft.queue.submit.Notifications;
+import io.mailraft.router.EmailAddresses;
+import io.mailraft.security.account.ReservedDomains;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the open notifications of the shards that this node leads, and stores them as new
+ * messages. They pass through routing, signing and delivery like other mail.
+ */
+public final class NotificationSender implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NotificationSender.class);
+  private static final Logger MESSAGES = LoggerFactory.getLogger(LogConfig.MESSAGES);
+
+  /** Maximum number of notifications of a shard that are written at the same time. */
+  private static final int PARALLEL = 16;
+
+  /** The same for all shards together (I13). Each one has up to 1 MiB in the heap. */
+  static final int WRITERS_MAX = 32;
+
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+
+  /** Name in place of a listener, for the Received header and the timeline. */
+  private static final String LISTENER = "notifications";
+
+  private static final String PROTOCOL = "LOCAL";
+
+  private final Queue queue;
+  private final Notifications notifications;
+  private final MailraftConfig config;
+  private final ZoneChooser zones;
+  private final BiPredicate<String, String> isForwarded;
+  private final Supplier<Optional<ReservedDomains>> reserved;
+  private final InstantSource clock;
+  private final Map<NotificationKind, Counter> counters = new EnumMap<>(NotificationKind.class);
+  private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
+
+  /** The limits of the listeners do not apply to notifications. */
+  private final SmtpConfig limits = ConfigLoader.defaults().smtp().getFirst();
+
+  private final FailedNotifications failed = new FailedNotifications();
+  private final Thread thread;
+  private volatile boolean open = true;
+
+  /**
+   * @param zones selects the zone of each notification
+   * @param isForwarded returns whether mail of a sender in a zone is forwarded mail
+   * @param reserved returns the domains that accounts have; empty before the node has read them
+   */
+  public NotificationSender(
+      Queue queue,
+      MailraftConfig config,
+      ZoneChooser zones,
+      BiPredicate<String, String> isForwarded,
+      Supplier<Optional<ReservedDomains>> reserved,
+      InstantSource clock,
+      MeterRegistry metrics) {
+    for (NotificationKind kind :
+        List.of(NotificationKind.FAILED, NotificationKind.DELAYED, NotificationKind.RELAYED)) {
+      counters.put(
+          kind,
+          Counter.builder("mailraft.notifications")
+              .description("Notifications to senders that this node has queued")
+              .tag("about", about(kind))
+              .register(metrics));
+    }
+    this.queue = queue;
+    this.notifications = queue.notifications();
+    this.config = config;
+    this.zones = zones;
+    this.isForwarded = isForwarded;
+    this.reserved = reserved;
+    this.clock = clock;
+    this.thread = Thread.ofVirtual().name("notifications").unstarted(this::run);
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      while (open) {
+        if (!sendDue()) {
+          TimeUnit.NANOSECONDS.sleep(INTERVAL.toNanos()); // The shards have no event for it.
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Writes some notifications. Returns whether all of them are stored. */
+  private boolean sendDue() {
+    List<OpenNotification> due;
+    try {
+      due = notifications.due(ref -> failed.waits(ref, System.nanoTime()), PARALLEL);
+    } catch (StoreException e) {
+      // The node is stopping, or a snapshot replaces the replica.
+      LOG.debug("cannot read open notifications, retrying", e);
+      return false;
+    } catch (RuntimeException e) {
+      LOG.warn("cannot read open notifications, retrying error=\"{}\"", e.toString());
+      return false;
+    }
+    boolean[] complete = {!due.isEmpty()};
+    try (ExecutorService writers =
+        Executors.newFixedThreadPool(
+            WRITERS_MAX, Thread.ofVirtual().name("notification-", 0).factory())) {
+      for (OpenNotification one : due) {
+        var _ =
+            writers.submit(
+                () -> {
+                  if (!send(one)) {
+                    complete[0] = false;
+                  }
+                });
+      }
+    }
+    return complete[0];
+  }
+
+  private boolean send(OpenNotification notification) {
+    MessageId id = MessageId.of(notification.ref().getId());
+    try {
+      Optional<StoredMessage> original = notifications.message(notification);
+      if (original.isPresent()) {
+        send(notification, id, original.get());
+      }
+      failed.remove(notification.ref());
+      return true;
+    } catch (QueueException e) {
+      // Another leader may have stored it, or a delivery was added. The shard knows what is left.
+      LOG.debug("notification not stored message={} reason={}", id, e.reason(), e);
+      return e.reason() == Reason.INVALID;
+    } catch (StoreException e) {
+      LOG.debug("notification not written, because the replica is closed message={}", id, e);
+      return false;
+    } catch (InvalidContentException | HookException | RuntimeException e) {
+      if (!open) {
+        return false;
+      }
+      if (failed.add(notification.ref(), System.nanoTime())) {
+        LOG.error("cannot write a notification, retrying message={}", id, e);
+        return true;
+      }
+      LOG.error("cannot write a notification, giving up message={}", id, e);
+      return close(notification);
+    }
+  }
+
+  private boolean close(OpenNotification notification) {
+    try {
+      notifications.close(notification);
+      failed.remove(notification.ref());
+      return true;
+    } catch (QueueException e) {
+      LOG.debug("notification not closed, retrying", e);
+      return false;
+    }
+  }
+
+  private void send(OpenNotification notification, MessageId id, StoredMessage original)
+      throws QueueException, InvalidContentException, HookException {
+    Envelope envelope = original.getEnvelope();
+    Optional<String> domain = EmailAddresses.domainOf(envelope.getSender());
+    if (domain.isEmpty()) {
+      LOG.info("sender cannot get a notification message={} from={}", id, envelope.getSender());
+      notifications.close(notification);
+      return;
+    }
+    ClusterDocumentSettings document =
+        queue
+            .assignment()
+            .orElseThrow(() -> new QueueException(Reason.NO_MAJORITY, "no cluster document yet"))
+            .settings();
+    NotificationKind kind = notification.ref().getKind();
+    NotificationIdentity identity =
+        NotificationIdentity.of(document.notifications(), config.smtp().getFirst());
+    SubmissionContext context =
+        new SubmissionContext(
+            LISTENER,
+            limits,
+            true,
+            false,
+            config.node().id(),
+            new NotificationUploads(
+                notifications, notification, unsignedReason(notification, envelope, identity)),
+            zones,
+            clock,
+            heap);
+
+    try (HeapReservation share = heap.share(LISTENER);
+        IncomingMessage message =
+            new IncomingMessage(context, identity.host(), SubmissionOptions.NONE, share)) {
+      NotificationContent content =
+          new NotificationContent(bytes -> message.write(bytes, 0, bytes.length));
+      content.write(
+          new NotificationContent.Parameters(
+              kind,
+              id,
+              original,
+              notification.seqs(),
+              seq ->
+                  notifications
+                      .delivery(notification, seq)
+                      .orElseThrow(() -> new QueueException(Reason.INVALID, "message has ended")),
+              expireAfter(document, notification, original)),
+          queue.open(id),
+          identity);
+      message.end();
+      MessageId stored =
+          message
+              .submit(
+                  new ClientInfo(
+                      InetAddress.getLoopbackAddress(),
+                      "",
+                      "",
+                      PROTOCOL,
+                      envelope.getUser(),
+                      "",
+                      false,
+                      SenderRights.UNLIMITED),
+                  new ClientEnvelope(
+                      "",
+                      List.of(new RecipientAddress(envelope.getSender(), domain.get())),
+                      content.eightBit(),
+                      envelope.getSmtpUtf8()),
+                  HookDecision.NONE)
+              .id();
+      Optional.ofNullable(counters.get(kind)).ifPresent(Counter::increment);
+      MESSAGES
+          .atInfo()
+          .addKeyValue("id", id.toString())
+          .addKeyValue("notification", stored.toString())
+          .addKeyValue("about", about(kind))
+          .addKeyValue("deliveries", notification.seqs().size())
+          .log("notified");
+    }
+  }
+
+  /**
+   * Returns why a notification must not be signed; empty if it may be. A notification repeats text
+   * of its message, and goes to an address that the author of the message has chosen (I12).
+   */
+  private Optional<String> unsignedReason(
+      OpenNotification notification, Envelope original, NotificationIdentity identity) {
+    SigningPermission permission = SigningDecision.stored(original);
+    boolean forwarded =
+        permission.scope() != Scope.ALWAYS
+            && notifications
+                .delivery(notification, notification.seqs().getFirst())
+                .map(row -> isForwarded.test(original.getSender(), row.getZone()))
+                .orElse(true);
+    if (forwarded || permission.scope() == Scope.FORWARDED || permission.scope() == Scope.NEVER) {
+      return Optional.of("the notification is about forwarded mail, or mail that is never signed");
+    }
+    String own = "." + EmailAddresses.domainOf(identity.address()).orElse("");
+    String domain = "." + permission.domain();
+    boolean sharesKeys =
+        permission.scope() != Scope.OTHER_DOMAINS
+            && permission.reservedParent().isEmpty()
+            && domain.lastIndexOf('.') > 0
+            && (domain.endsWith(own)
+                || (own.endsWith(domain)
+                    && (permission.scope() == Scope.ALWAYS || !isReservedBelow(domain, own))));
+    return original.getReturned().equals("FULL") && !sharesKeys
+        ? Optional.of("the notification returns the body of a message of another domain")
+        : Optional.empty();
+  }
+
+  /**
+   * Returns whether a subdomain, or a domain between it and a parent, is reserved. A client that
+   * can use the parent, for example a public suffix, has no right to the keys of those domains.
+   *
+   * @param parent begins with a dot, like the subdomain
+   */
+  private boolean isReservedBelow(String parent, String subdomain) {
+    Optional<ReservedDomains> domains = reserved.get();
+    int end = subdomain.length() - parent.length();
+    for (int dot = 0; dot < end; dot = subdomain.indexOf('.', dot + 1)) {
+      if (domains.isEmpty() || domains.get().contains(subdomain.substring(dot + 1))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static String about(NotificationKind kind) {
+    return kind.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the age at which the first delivery fails. */
+  private Duration expireAfter(
+      ClusterDocumentSettings document, OpenNotification notification, StoredMessage original) {
+    ExpirySettings settings = new ExpirySettings(document, config.delivery().receivers());
+    Duration expireAfter =
+        notifications
+            .delivery(notification, notification.seqs().getFirst())
+            .map(row -> settings.expireAfter(new Lane(row.getZone(), row.getDomain())))
+            .orElse(Duration.ZERO);
+    long deliverBy = original.getEnvelope().getDeliverByMillis();
+    Duration allowed = Duration.ofMillis(deliverBy - Shard.startMillis(original));
+    return deliverBy > 0 && allowed.compareTo(expireAfter) < 0 ? allowed : expireAfter;
+  }
+
+  @Override
+  public void close() {
+    open = false;
+    thread.interrupt();
+  }
+}

@@ -1,0 +1,83 @@
+package io.mailraft.feedback.notification;
+
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.MessageContent;
+import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+
+/**
+ * Content of the message that a notification is about. The header section is read first; the body
+ * can follow.
+ */
+final class OriginalMessage {
+  /** Limit of the returned header section, in bytes. */
+  static final int HEADER_BYTES_MAX = 64 << 10;
+
+  private final MessageContent content;
+  private final byte[] header;
+  private final boolean headerCut;
+  private byte[] chunk = new byte[0];
+  private int position;
+
+  /**
+   * Reads the header section. If it exceeds the limit, the last fields are left out.
+   *
+   * @throws QueueException if the message has ended
+   */
+  OriginalMessage(MessageContent content) throws QueueException {
+    this.content = content;
+    ByteArrayOutputStream section = new ByteArrayOutputStream();
+    int fieldEnd = 0;
+    int lineBytes = 0;
+    boolean complete = false;
+    while (!complete && more()) {
+      byte b = chunk[position];
+      if (lineBytes == 0 && b != ' ' && b != '\t') {
+        fieldEnd = section.size();
+      }
+      if (section.size() == HEADER_BYTES_MAX) {
+        break;
+      }
+      position++;
+      section.write(b);
+      lineBytes = b == '\n' ? 0 : lineBytes + 1;
+      complete = b == '\n' && section.size() - fieldEnd == 2;
+    }
+    header = Arrays.copyOf(section.toByteArray(), fieldEnd);
+    headerCut = !complete && section.size() == HEADER_BYTES_MAX;
+  }
+
+  /** Returns whether the header section exceeds the limit. */
+  boolean isHeaderCut() {
+    return headerCut;
+  }
+
+  private boolean more() throws QueueException {
+    while (position == chunk.length) {
+      chunk = content.next();
+      position = 0;
+      if (chunk.length == 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the header fields as they were stored, without the empty line. */
+  byte[] header() {
+    return header.clone();
+  }
+
+  /**
+   * Returns the next part of the body; an empty array at the end. Only valid if the header section
+   * is within the limit.
+   */
+  byte[] nextBody() throws QueueException {
+    if (!more()) {
+      return new byte[0];
+    }
+    byte[] rest = Arrays.copyOfRange(chunk, position, chunk.length);
+    position = chunk.length;
+    return rest;
+  }
+}

@@ -1,0 +1,157 @@
+package io.mailraft.feedback.report;
+
+import com.fasterxml.jackson.core.JsonToken;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.LongReads;
+import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.http.submission.SubmissionEndpoints;
+import io.mailraft.ingress.http.v1.MessageOrderEndpoints;
+import io.mailraft.ingress.http.v1.ProblemDetails;
+import io.mailraft.ingress.http.v1.QueryParameters;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.QueueBrowser;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * POST /v1/messages/{id}/complaint: records a complaint that the operator's application has
+ * received, for example by a one-click unsubscription (RFC 8058).
+ */
+public final class ComplaintEndpoint implements BlockingCalls.Call {
+  private static final int BODY_BYTES_MAX = 4 << 10;
+  private static final int RECIPIENT_CHARS_MAX = 320;
+  private static final int REASON_CHARS_MAX = 200;
+  private static final String REASON = "unsubscribed";
+
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+  private final QueueAccess access;
+  private final ReportRecorder recorder;
+
+  private ComplaintEndpoint(SubmissionEndpoints shared, ReportRecorder recorder) {
+    this.context = shared.context();
+    this.spools = shared.spools();
+    this.access = shared.access();
+    this.recorder = recorder;
+  }
+
+  /** Registers the call with a server. */
+  public static void register(
+      ServerBuilder server, SubmissionEndpoints shared, ReportRecorder recorder) {
+    server
+        .route()
+        .post("/v1/messages/{id}/complaint")
+        .build(
+            shared.service(
+                AccessRight.OPERATE,
+                new ComplaintEndpoint(shared, recorder),
+                ProblemDetails.FORMAT));
+  }
+
+  private record Complaint(String recipient, String reason) {}
+
+  @Override
+  public void serve(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters.of(exchange);
+    RequestPreconditions.json(exchange, context);
+    Complaint complaint = read(exchange);
+    String text = exchange.path("id");
+    Optional<MessageId> id = MessageOrderEndpoints.parse(text);
+    MessageHistory history = access.changeable(exchange, id);
+    Optional<MessageSummary> message = id.flatMap(history::message);
+    if (message.isEmpty()) {
+      throw QueueAccess.notFound(text);
+    }
+    ListedDelivery delivery =
+        find(exchange, message.get().id(), complaint.recipient())
+            .orElseThrow(
+                () ->
+                    notFound(
+                        "the message has no recipient "
+                            + JsonInputException.quoted(complaint.recipient())));
+    recorder.complaint(message.get(), delivery, complaint.reason());
+    exchange.json(
+        HttpStatus.OK,
+        json -> {
+          json.writeStartObject();
+          json.writeStringField("id", message.get().id().toString());
+          json.writeNumberField("seq", delivery.seq());
+          json.writeStringField("recipient", delivery.delivery().getAddress());
+          json.writeEndObject();
+        });
+  }
+
+  private static ApiException notFound(String text) {
+    return new ApiException(HttpStatus.NOT_FOUND, "NotFound", text);
+  }
+
+  private Complaint read(HttpCall exchange) throws IOException {
+    String recipient = "";
+    String reason = REASON;
+    try (HeapReservation heap = context.heap().share(exchange.clientName());
+        SpoolFile spool = spools.begin();
+        JsonReader reader = new JsonReader(exchange.body(), spool, heap, BODY_BYTES_MAX)) {
+      if (reader.next() != JsonToken.START_OBJECT) {
+        throw new JsonInputException(
+            Fault.INVALID_CONTENT,
+            "the body must be an object such as {\"recipient\": \"ada@example.com\"}");
+      }
+      while (reader.next() != JsonToken.END_OBJECT) {
+        String field = reader.name();
+        reader.next();
+        switch (field) {
+          case "recipient" -> recipient = reader.text().string(RECIPIENT_CHARS_MAX);
+          case "reason" -> reason = reader.text().string(REASON_CHARS_MAX);
+          default -> throw reader.invalid("is unknown; known are recipient and reason");
+        }
+      }
+      reader.end();
+    }
+    if (recipient.isEmpty()) {
+      throw JsonInputException.field("recipient", "is missing; give the address that complained");
+    }
+    return new Complaint(recipient, reason);
+  }
+
+  private Optional<ListedDelivery> find(HttpCall exchange, MessageId id, String recipient)
+      throws ApiException {
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      return find(access.operable(exchange, read), id, recipient);
+    }
+  }
+
+  private static Optional<ListedDelivery> find(
+      QueueBrowser browser, MessageId id, String recipient) {
+    int next = 1;
+    List<ListedDelivery> page;
+    do {
+      page = browser.deliveries(id, next, QueueBrowser.PAGE_MAX);
+      for (ListedDelivery delivery : page) {
+        if (AsciiCase.equal(delivery.delivery().getAddress(), recipient)) {
+          return Optional.of(delivery);
+        }
+      }
+      next = page.isEmpty() ? next : page.getLast().seq() + 1;
+    } while (page.size() == QueueBrowser.PAGE_MAX);
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,228 @@
+package io.mailraft.feedback.report;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.ReportKind;
+import io.mailraft.api.log.Signing;
+import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.ingress.submission.SigningDecision;
+import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.submit.Upload;
+import io.mailraft.router.EmailAddresses;
+import io.mailraft.router.Router;
+import io.mailraft.router.RoutingHeaders;
+import io.mailraft.router.RoutingInput;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Processor of the mail to return paths. Records reports, and forwards the mail to the original
+ * sender or the postmaster.
+ *
+ * <p>The client gets its positive reply after all of this is committed. If a step fails, the client
+ * sends the mail again, and completed steps have no second effect.
+ */
+public final class ReportProcessor {
+  private static final Logger LOG = LoggerFactory.getLogger(ReportProcessor.class);
+  private static final String NEVER = "NEVER";
+
+  /** Anybody can send mail to the listener, with any From field (I12). */
+  private static final Signing UNSIGNED =
+      SigningDecision.never("mail of the listener for reports is never signed");
+
+  private final Supplier<Optional<ReportSettings>> settings;
+  private final SignedReturnPaths returnPaths;
+  private final Supplier<Queue> queue;
+  private final ReportRecorder recorder;
+  private final Supplier<Router> router;
+  private final SrsSenders forwarded;
+  private final ReportLimiter<ReturnPath> limiter =
+      new ReportLimiter<>(ReportLimiter.REPORTS_PER_DAY_MAX);
+
+  /** Its keys are hashes of the addresses, which would need far more memory. */
+  private final ReportLimiter<UUID> forwardedLimiter =
+      new ReportLimiter<>(ReportLimiter.FORWARDED_PER_DAY_MAX);
+
+  private final PostmasterLimiter postmasterLimiter = new PostmasterLimiter(System::nanoTime);
+
+  /** Creates a processor. */
+  public ReportProcessor(
+      Supplier<Optional<ReportSettings>> settings,
+      SignedReturnPaths returnPaths,
+      SrsSenders forwarded,
+      Supplier<Queue> queue,
+      ReportRecorder recorder,
+      Supplier<Router> router) {
+    this.settings = settings;
+    this.returnPaths = returnPaths;
+    this.forwarded = forwarded;
+    this.queue = queue;
+    this.recorder = recorder;
+    this.router = router;
+  }
+
+  /** Delivery that a report is about, with its message. */
+  private record Subject(MessageSummary message, ListedDelivery delivery) {}
+
+  /**
+   * Processes mail that the listener has accepted.
+   *
+   * @param recipient valid return path, sender of forwarded mail, or an address of the postmaster
+   * @param beginning beginning of the content
+   * @param upload content, which is not committed yet
+   * @return id of the forwarded mail; or of the original message, if the mail is not forwarded
+   * @throws QueueException if the mail must be sent again
+   */
+  MessageId process(String recipient, byte[] beginning, Envelope envelope, Upload upload)
+      throws QueueException {
+    if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
+      requireDiskSpace();
+      if (!forwardedLimiter.admit(
+          UUID.nameUUIDFromBytes(
+              AsciiCase.lower(original.address()).getBytes(StandardCharsets.UTF_8)))) {
+        throw new QueueException(
+            Reason.BUSY, "too much mail to " + recipient + " today, send it later");
+      }
+      return forward(original.address(), envelope, upload);
+    }
+    ReportSettings current =
+        settings
+            .get()
+            .orElseThrow(() -> new QueueException(Reason.BUSY, "reports are not configured now"));
+    String local = ReportRecipients.localPart(recipient);
+    Optional<ReturnPath> path =
+        returnPaths.find(
+            ReportRecipients.isPostmaster(local)
+                ? AsciiCase.lower(new String(beginning, ISO_8859_1))
+                : local);
+    Optional<ParsedReport> report =
+        ComputePool.SHARED.run("report", () -> ReportParser.parse(beginning));
+    Optional<ParsedReport> complaint =
+        report.isEmpty() && local.equals(ReportRecipients.ABUSE)
+            ? ComputePool.SHARED.run("report", () -> ReportParser.attachedMessage(beginning))
+            : Optional.empty();
+    // A person who writes to the postmaster may quote a return path.
+    Optional<Subject> subject =
+        report.or(() -> complaint).isEmpty() && ReportRecipients.isPostmaster(local)
+            ? Optional.empty()
+            : path.flatMap(this::subject);
+    if (subject.isEmpty()) {
+      requireDiskSpace();
+      if (!postmasterLimiter.admit(InetAddress.ofLiteral(envelope.getOrigin()))) {
+        throw new QueueException(
+            Reason.BUSY, "too much mail without a known delivery from " + envelope.getOrigin());
+      }
+      LOG.info(
+          "report without a known delivery forwarded to postmaster recipient={} message={}",
+          recipient,
+          path.map(found -> found.message().toString()).orElse(""));
+      return forward(current.postmaster(), envelope, upload);
+    }
+    if (!limiter.admit(path.orElseThrow())) {
+      throw new QueueException(
+          Reason.BUSY,
+          "too many reports about delivery " + path.get().message() + ", send it later");
+    }
+    ParsedReport read =
+        report
+            .or(() -> complaint)
+            .orElseGet(
+                () ->
+                    new ParsedReport(
+                        ReportKind.OTHER_REPORT,
+                        "",
+                        ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
+    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read);
+    Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
+    if (next.isEmpty()) {
+      return subject.get().message().id();
+    }
+    // A report repeats its message, and clients without an account can read mail without an owner.
+    Envelope original = subject.get().message().envelope();
+    String user = next.get().equals(original.getSender()) ? original.getUser() : "";
+    return forward(next.get(), envelope.toBuilder().setUser(user).build(), upload);
+  }
+
+  /**
+   * Keeps the last disk space for the mail of known clients. Does not apply to small reports about
+   * known deliveries, because bounces and complaints must not wait.
+   */
+  void requireDiskSpace() throws QueueException {
+    if (queue.get().isDiskLow()) {
+      throw new QueueException(Reason.DISK_FULL, "too little disk space for reports");
+    }
+  }
+
+  private Optional<Subject> subject(ReturnPath path) {
+    MessageHistory history = queue.get().history();
+    Optional<MessageSummary> message = history.message(path.message());
+    return message.flatMap(
+        found ->
+            history.deliveries(path.message(), path.seq(), 1).stream()
+                .filter(delivery -> delivery.seq() == path.seq())
+                .findFirst()
+                .map(delivery -> new Subject(found, delivery)));
+  }
+
+  /**
+   * Returns who gets the mail. Without signed return paths, the original sender would have received
+   * it. Feedback reports go to nobody, because they are for programs.
+   *
+   * @param recognized whether the mail is a report; mail of people must reach somebody
+   */
+  private static Optional<String> nextRecipient(
+      ReportSettings settings, Subject subject, ParsedReport report, boolean recognized) {
+    if (report.kind() == ReportKind.COMPLAINT_REPORT) {
+      return recognized ? Optional.empty() : Optional.of(settings.postmaster());
+    }
+    String sender = subject.message().envelope().getSender();
+    if (settings.forwardToSender() && !sender.isEmpty()) {
+      boolean unwanted =
+          recognized && AsciiCase.equal(subject.delivery().delivery().getNotify(), NEVER);
+      return unwanted ? Optional.empty() : Optional.of(sender);
+    }
+    return recognized ? Optional.empty() : Optional.of(settings.postmaster());
+  }
+
+  /** Queues the mail for an address, from the null sender, so that it never returns. */
+  private MessageId forward(String address, Envelope envelope, Upload upload)
+      throws QueueException {
+    String domain =
+        EmailAddresses.domainOf(address)
+            .orElseThrow(
+                () -> new QueueException(Reason.INVALID, "cannot forward a report to " + address));
+    String zone =
+        router
+            .get()
+            // By the recipient, and not by headers that strangers have written.
+            .route(new RoutingInput(RoutingHeaders.NONE, "", Optional.empty(), false))
+            .decide(domain)
+            .zone();
+    return upload.commit(
+        envelope.toBuilder().setSender("").setSigning(UNSIGNED).build(),
+        List.of(
+            Recipient.newBuilder()
+                .setSeq(1)
+                .setAddress(address)
+                .setDomain(domain)
+                .setZone(zone)
+                .build()));
+  }
+}

@@ -1,0 +1,144 @@
+package io.mailraft.feedback.report;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.log.ReportKind;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.delivery.reply.Classification;
+import io.mailraft.delivery.reply.ReplyClassifier;
+import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.ReplyCategories;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recorder of reports: adds them to the timeline of their delivery, and the recipient to the
+ * suppression list if the cluster document says so. A repeated report has no second effect.
+ */
+public final class ReportRecorder {
+  private static final Logger LOG = LoggerFactory.getLogger(ReportRecorder.class);
+
+  private final Queue queue;
+  private final ReplyClassifier classifier;
+  private final AutomaticSuppression suppression;
+
+  public ReportRecorder(Queue queue, ReplyClassifier classifier, AutomaticSuppression suppression) {
+    this.queue = queue;
+    this.classifier = classifier;
+    this.suppression = suppression;
+  }
+
+  /**
+   * Records a complaint that did not arrive by mail.
+   *
+   * @param reason what the recipient has done, at most 900 characters
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void complaint(MessageSummary message, ListedDelivery delivery, String reason)
+      throws QueueException {
+    record(message, delivery, "", new ParsedReport(ReportKind.COMPLAINT_REPORT, "", reason));
+  }
+
+  /**
+   * @param returnPath address to which the report was sent; empty if it did not arrive by mail
+   */
+  void record(
+      MessageSummary message, ListedDelivery delivery, String returnPath, ParsedReport report)
+      throws QueueException {
+    String recipient = delivery.delivery().getAddress();
+    Optional<Classification> refusal =
+        report.kind() == ReportKind.BOUNCE_REPORT
+            ? Optional.of(classify(report, message.envelope(), recipient, returnPath))
+            : Optional.empty();
+    ReplyCategory category =
+        refusal
+            .map(found -> ReplyCategories.stored(found.category()))
+            .orElse(ReplyCategory.REPLY_CATEGORY_UNSPECIFIED);
+    boolean known =
+        queue.addReport(
+            AddReport.newBuilder()
+                .setId(message.id().toByteString())
+                .setSeq(delivery.seq())
+                .setKind(report.kind())
+                .setText(report.reply())
+                .setHost(report.host())
+                .setCategory(category)
+                .setToken(token(report))
+                .build());
+    String id = message.id().toString();
+    LOG.info(
+        "report received kind={} id={} seq={} recipient={} host={} category={} text=\"{}\"{}",
+        report.kind(),
+        id,
+        delivery.seq(),
+        recipient,
+        report.host(),
+        ReplyCategories.name(category),
+        report.reply(),
+        known ? "" : ", timeline deleted");
+    String account = MessageOwner.userName(message.envelope());
+    boolean unknown =
+        isFinalRecipient(delivery, report)
+            && refusal.filter(found -> found.unknownRecipients().contains(recipient)).isPresent();
+    Optional<Suppression> entry =
+        report.kind() == ReportKind.COMPLAINT_REPORT
+            ? suppression.complaint(recipient, account, id)
+            : unknown ? suppression.unknownRecipient(recipient, account, id) : Optional.empty();
+    if (entry.isPresent()) {
+      suppression.add(List.of(entry.get()));
+    }
+  }
+
+  /** Classifies a bounce like the reply to RCPT for its final recipient. */
+  private Classification classify(
+      ParsedReport report, Envelope envelope, String recipient, String returnPath) {
+    ReplyContext context =
+        new ReplyContext(
+            ReplyContext.Stage.RCPT,
+            List.of(recipient, report.finalRecipient()),
+            List.of(envelope.getSender(), returnPath),
+            List.of(envelope.getEnvelopeId()),
+            List.of());
+    return classifier.classify(report.host(), reply(report.reply()).in(context));
+  }
+
+  /** Returns whether a report is about the recipient itself, whose domain can have A-labels. */
+  private static boolean isFinalRecipient(ListedDelivery delivery, ParsedReport report) {
+    String address = delivery.delivery().getAddress();
+    String withALabels =
+        address.substring(0, address.lastIndexOf('@') + 1) + delivery.delivery().getDomain();
+    return AsciiCase.equal(report.finalRecipient(), address)
+        || AsciiCase.equal(report.finalRecipient(), withALabels);
+  }
+
+  /** Returns the reply of a bounce, which can begin with an enhanced code only. */
+  private static SmtpReply reply(String text) {
+    return SmtpReply.find(text).orElseGet(() -> SmtpReply.parse("550 " + text));
+  }
+
+  /** Returns a number that is equal for equal reports, and never 0. */
+  private static long token(ParsedReport report) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(report.toString().getBytes(UTF_8));
+      return ByteBuffer.wrap(hash).getLong() | 1;
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+}

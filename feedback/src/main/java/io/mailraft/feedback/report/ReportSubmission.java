@@ -1,0 +1,124 @@
+package io.mailraft.feedback.report;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.config.feedback.NotificationSettings;
+import io.mailraft.queue.grants.QuotaReservation;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.RequestKey;
+import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.queue.submit.Upload;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Destination of the mail that the listener for reports accepts.
+ *
+ * <p>The content is uploaded to the queue like any other, so that it can be forwarded. If it is not
+ * forwarded, the upload is aborted. Only the beginning, which contains the report, is also kept in
+ * memory.
+ */
+public final class ReportSubmission implements MessageSubmission {
+  /** Reports precede the original message in their mail, and are a few KiB long. */
+  static final int BEGINNING_BYTES_MAX = 128 << 10;
+
+  private final MessageSubmission queue;
+  private final ReportProcessor processor;
+
+  public ReportSubmission(MessageSubmission queue, ReportProcessor processor) {
+    this.queue = queue;
+    this.processor = processor;
+  }
+
+  @Override
+  public Upload begin() throws QueueException {
+    return new ReportUpload(queue.begin());
+  }
+
+  @Override
+  public Upload begin(RequestKey key) throws QueueException {
+    throw new IllegalStateException("mail over SMTP has no idempotency key");
+  }
+
+  @Override
+  public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
+    return Optional.empty();
+  }
+
+  /** Nobody is notified if a forwarded report cannot be delivered. */
+  @Override
+  public List<NotificationSettings.Reason> notificationReasons() {
+    return List.of();
+  }
+
+  @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
+
+  @Override
+  public void checkAccount(String account) {}
+
+  /** Reports do not count towards quotas, because their senders have no accounts here. */
+  @Override
+  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients) {
+    return QuotaReservation.NONE;
+  }
+
+  private final class ReportUpload implements Upload {
+    private final Upload upload;
+    private byte[] beginning = new byte[0];
+    private int length;
+
+    ReportUpload(Upload upload) {
+      this.upload = upload;
+    }
+
+    @Override
+    public MessageId id() {
+      return upload.id();
+    }
+
+    @Override
+    public void write(ByteBuffer bytes) throws QueueException {
+      if (bytes.remaining() > BEGINNING_BYTES_MAX - length) {
+        processor.requireDiskSpace();
+      }
+      int kept = Math.min(bytes.remaining(), BEGINNING_BYTES_MAX - length);
+      if (length + kept > beginning.length) {
+        beginning = Arrays.copyOf(beginning, Math.min(2 * (length + kept), BEGINNING_BYTES_MAX));
+      }
+      bytes.duplicate().get(beginning, length, kept);
+      length += kept;
+      upload.write(bytes);
+    }
+
+    @Override
+    public long bytes() {
+      return upload.bytes();
+    }
+
+    @Override
+    public Optional<MessageId> findOriginal() {
+      return Optional.empty();
+    }
+
+    /**
+     * Processes the mail. The id is that of the forwarded mail, or else of the original message.
+     */
+    @Override
+    public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
+      return processor.process(
+          recipients.getFirst().getAddress(), Arrays.copyOf(beginning, length), envelope, upload);
+    }
+
+    @Override
+    public void close() {
+      upload.close();
+    }
+  }
+}

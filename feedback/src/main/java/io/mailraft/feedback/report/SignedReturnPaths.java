@@ -1,0 +1,172 @@
+package io.mailraft.feedback.report;
+
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.ReturnPaths;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.security.secrets.SecretStore;
+import io.mailraft.security.secrets.SecretsUnavailableException;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Return paths that identify deliveries (VERP), signed with a key that all nodes share.
+ *
+ * <p>The key is a secret of the cluster. It is created when the cluster document first has the
+ * section {@code reports}. While this node cannot read the key, mail has its original senders.
+ */
+public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
+  /** Name of the secret with the key. */
+  static final String SECRET = "return-path-key";
+
+  private static final Logger LOG = LoggerFactory.getLogger(SignedReturnPaths.class);
+  private static final int KEY_BYTES = 32;
+  private static final Duration KEY_CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final int FAILURES_LOGGED = 10;
+  private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+
+  /** Validity from the time at which the message was to be sent. Complaints can take weeks. */
+  private static final int VALID_DAYS = 60;
+
+  private final Supplier<Optional<ClusterDocumentSettings>> document;
+  private final SecretStore secrets;
+  private final InstantSource clock;
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("return-path-key").factory());
+  private volatile Optional<byte[]> key = Optional.empty();
+
+  /** Rounds in which the key could not be read. Nodes that have just started need a few. */
+  private int failures;
+
+  /**
+   * @param document current cluster document; empty before the node has read one
+   */
+  public SignedReturnPaths(
+      Supplier<Optional<ClusterDocumentSettings>> document,
+      SecretStore secrets,
+      InstantSource clock) {
+    this.document = document;
+    this.secrets = secrets;
+    this.clock = clock;
+  }
+
+  /** Starts to watch the key. The node must have joined its cluster. */
+  public void start() {
+    refresh();
+    var _ =
+        thread.scheduleWithFixedDelay(
+            this::refresh,
+            KEY_CHECK_INTERVAL.toMillis(),
+            KEY_CHECK_INTERVAL.toMillis(),
+            TimeUnit.MILLISECONDS);
+  }
+
+  private void refresh() {
+    if (document.get().flatMap(ClusterDocumentSettings::reports).isEmpty()) {
+      return;
+    }
+    try {
+      Optional<byte[]> stored = secrets.get(SECRET);
+      if (stored.isEmpty()) {
+        byte[] created = new byte[KEY_BYTES];
+        new SecureRandom().nextBytes(created);
+        secrets.create(SECRET, created);
+        stored = secrets.get(SECRET);
+      }
+      key = stored;
+      failures = 0;
+    } catch (IOException | SecretsUnavailableException | RuntimeException e) {
+      key = Optional.empty();
+      failures++;
+      if (failures == FAILURES_LOGGED) {
+        LOG.warn(
+            "mail has no signed return paths, so reports cannot be assigned: {}", e.getMessage());
+      }
+    }
+  }
+
+  @Override
+  public Optional<String> of(Claim claim) {
+    Optional<ReportSettings> current = document.get().flatMap(now -> settings(now, claim.zone()));
+    Optional<byte[]> signing = key;
+    if (current.isEmpty()
+        || signing.isEmpty()
+        || claim.isProbe()
+        || claim.message().sender().isEmpty()) {
+      return Optional.empty();
+    }
+    // All attempts have the same return path, because greylisting hosts compare it.
+    long ageNanos = System.nanoTime() - claim.message().bornNanos();
+    long bornMillis = clock.millis() - TimeUnit.NANOSECONDS.toMillis(ageNanos);
+    ReturnPath path =
+        new ReturnPath(
+            MessageId.parse(claim.messageId()),
+            claim.seq(),
+            (int) (bornMillis / DAY_MILLIS) + VALID_DAYS);
+    return Optional.of(path.sign(signing.get()) + '@' + current.get().domain());
+  }
+
+  /** Returns the settings for mail of a zone; empty if it keeps its senders. */
+  private static Optional<ReportSettings> settings(ClusterDocumentSettings document, String zone) {
+    return document
+        .reports()
+        .filter(
+            reports ->
+                Optional.ofNullable(document.zones().get(zone))
+                    .filter(reports::includes)
+                    .isPresent());
+  }
+
+  /** Result of the check of an address. */
+  enum Validity {
+    VALID,
+    /** The signature is wrong, or there is none. */
+    FORGED,
+    EXPIRED,
+    /** This node does not have the key. */
+    UNKNOWN
+  }
+
+  Validity check(String localPart) {
+    if (!ReturnPath.PATTERN.matcher(localPart).matches()) {
+      return Validity.FORGED;
+    }
+    Optional<byte[]> verifying = key;
+    if (verifying.isEmpty()) {
+      return Validity.UNKNOWN;
+    }
+    return ReturnPath.verify(localPart, verifying.get())
+        .map(path -> isExpired(path) ? Validity.EXPIRED : Validity.VALID)
+        .orElse(Validity.FORGED);
+  }
+
+  private boolean isExpired(ReturnPath path) {
+    return clock.millis() / DAY_MILLIS > path.lastDay();
+  }
+
+  /**
+   * Returns the first valid return path in a text. Complaints contain the header section of the
+   * original message, and with it the return path.
+   *
+   * @param text in lower case
+   */
+  Optional<ReturnPath> find(String text) {
+    return key.flatMap(verifying -> ReturnPath.find(text, verifying, found -> !isExpired(found)));
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

@@ -1,0 +1,194 @@
+package io.mailraft.feedback.webhook;
+
+import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.ingress.http.v1.events.EventJson;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.query.EventStream;
+import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.StreamPage;
+import io.mailraft.queue.replica.EventCursor;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Reader of the event stream for one endpoint. Combines matching events to batches. One thread uses
+ * and closes the reader.
+ */
+final class BatchReader implements AutoCloseable {
+  private static final int PAGE = 200;
+
+  /** Minimum time between two reads if no event matches. Other log entries would cause reads. */
+  private static final Duration READ_INTERVAL = Duration.ofMillis(50);
+
+  /** Maximum time for which matching events wait for others while old events are read. */
+  private static final Duration COLLECT_MAX = Duration.ofMillis(500);
+
+  private final MessageHistory history;
+  private final EventSelector selector;
+  private final RequestFormat format;
+  private final WebhookConfig endpoint;
+  private final EventStream stream;
+
+  /** Events of the last page that are not part of a batch yet. */
+  private final Deque<StreamPage.Item> rest = new ArrayDeque<>();
+
+  private EventCursor pageEnd;
+  private EventCursor position;
+  private long positionMillis;
+
+  /**
+   * @param position cursor before the first event
+   * @param positionMillis time of the last event before the cursor; 0 if unknown
+   */
+  BatchReader(
+      MessageHistory history,
+      EventJson json,
+      WebhookConfig endpoint,
+      EventCursor position,
+      long positionMillis) {
+    this.history = history;
+    this.selector = new EventSelector(endpoint.events(), history);
+    this.format = new RequestFormat(json);
+    this.endpoint = endpoint;
+    this.position = position;
+    this.pageEnd = position;
+    this.positionMillis = positionMillis;
+    this.stream = history.follow(position);
+  }
+
+  /** Returns the cursor after the last event that was read, matching or not. */
+  EventCursor position() {
+    return position;
+  }
+
+  /** Returns the time of the last event that was read; 0 if unknown. */
+  long positionMillis() {
+    return positionMillis;
+  }
+
+  /**
+   * Returns the next batch; an empty one if no event matched before the timeout.
+   *
+   * @throws QueueException if this node's replica stops
+   */
+  WebhookBatch next(Duration wait) throws QueueException, InterruptedException {
+    Collector collector = new Collector();
+    long start = System.nanoTime();
+    while (true) {
+      while (!rest.isEmpty()) {
+        if (!collector.add(rest.getFirst())) {
+          return collector.batch(true);
+        }
+        StreamPage.Item item = rest.removeFirst();
+        position = item.cursor();
+        positionMillis = Math.max(positionMillis, item.event().what().getStampMillis());
+      }
+      position = pageEnd;
+      Duration left =
+          (collector.isEmpty() ? wait : COLLECT_MAX).minusNanos(System.nanoTime() - start);
+      if (!left.isPositive()) {
+        return collector.batch(false);
+      }
+      StreamPage page = stream.next(PAGE, collector.isEmpty() ? left : Duration.ZERO);
+      if (page.idle() && !collector.isEmpty()) {
+        return collector.batch(false);
+      }
+      collector.addGap(page);
+      rest.addAll(page.events());
+      pageEnd = page.end();
+      if (rest.isEmpty() && !page.idle()) {
+        Thread.sleep(READ_INTERVAL); // Limits the reads per second.
+      }
+    }
+  }
+
+  /**
+   * Returns a batch that another node may have sent, with the same events. Returns nothing if some
+   * of them were deleted.
+   *
+   * @param end cursor after the last event of the batch
+   * @param lost lost events that the batch reports
+   */
+  Optional<WebhookBatch> repeat(EventCursor end, Optional<WebhookBatch.Lost> lost)
+      throws QueueException, InterruptedException {
+    List<RequestFormat.Entry> entries = new ArrayList<>();
+    long endMillis = positionMillis;
+    EventCursor cursor = position;
+    StreamPage page;
+    do {
+      page = history.between(cursor, end, PAGE);
+      if (page.gap() && lost.isEmpty()) {
+        return Optional.empty();
+      }
+      for (StreamPage.Item item : page.events()) {
+        encode(item).ifPresent(entries::add);
+        endMillis = Math.max(endMillis, item.event().what().getStampMillis());
+      }
+      cursor = page.end();
+    } while (!page.events().isEmpty());
+    return Optional.of(new WebhookBatch(entries, lost, end, endMillis, true));
+  }
+
+  private Optional<RequestFormat.Entry> encode(StreamPage.Item item) {
+    return RequestFormat.includes(endpoint.format(), item.event().what().getKind())
+            && selector.matches(item.event())
+        ? Optional.of(format.encode(endpoint.format(), item))
+        : Optional.empty();
+  }
+
+  /** Events of the next batch. */
+  private final class Collector {
+    private final List<RequestFormat.Entry> entries = new ArrayList<>();
+    private Optional<WebhookBatch.Lost> lost = Optional.empty();
+    private long bytes;
+
+    boolean isEmpty() {
+      return entries.isEmpty() && lost.isEmpty();
+    }
+
+    /** Adds an event if it matches. Returns false if the batch has no room for it. */
+    boolean add(StreamPage.Item item) {
+      if (entries.size() >= endpoint.batch()) {
+        return false;
+      }
+      Optional<RequestFormat.Entry> entry = encode(item);
+      if (entry.isPresent()) {
+        int size = entry.get().body().length;
+        if (!entries.isEmpty() && bytes + size > endpoint.requestBytesMax()) {
+          return false;
+        }
+        bytes += size;
+        entries.add(entry.get());
+      }
+      return true;
+    }
+
+    void addGap(StreamPage page) {
+      if (page.gap()) {
+        long until =
+            page.events().stream()
+                .mapToLong(item -> item.event().what().getStampMillis())
+                .min()
+                .orElse(positionMillis);
+        lost =
+            Optional.of(
+                new WebhookBatch.Lost(
+                    lost.map(WebhookBatch.Lost::fromMillis).orElse(positionMillis),
+                    Math.max(positionMillis, until)));
+      }
+    }
+
+    WebhookBatch batch(boolean full) {
+      return new WebhookBatch(entries, lost, position, positionMillis, full);
+    }
+  }
+
+  @Override
+  public void close() {
+    stream.close();
+  }
+}

@@ -1,0 +1,216 @@
+package io.mailraft.feedback.webhook;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.QueryParams;
+import io.mailraft.api.StandardWebhooks;
+import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.stored.EventKind;
+import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.ingress.http.v1.events.EventJson;
+import io.mailraft.queue.query.StreamPage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+
+/** Formats of requests: Standard Webhooks, and the form that ZoneMTA sends for each bounce. */
+final class RequestFormat {
+  private static final JsonFactory JSON = new JsonFactory();
+  private static final String ID_PREFIX = "msg_";
+  private static final int ID_BYTES = 16;
+  private static final int SEQ_DIGITS = 3;
+
+  private final EventJson events;
+
+  RequestFormat(EventJson events) {
+    this.events = events;
+  }
+
+  /**
+   * Encoded event of a batch.
+   *
+   * @param body JSON object, or a complete form
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Events are never compared.
+  record Entry(String id, int shard, long millis, byte[] body) {}
+
+  /** Returns whether a format has requests for an event. */
+  static boolean includes(WebhookConfig.Format format, EventKind kind) {
+    return switch (format) {
+      case STANDARD -> true;
+      case ZONEMTA ->
+          kind == EventKind.EVENT_BOUNCED
+              || kind == EventKind.EVENT_EXPIRED
+              || kind == EventKind.EVENT_BOUNCE_REPORTED;
+    };
+  }
+
+  Entry encode(WebhookConfig.Format format, StreamPage.Item item) {
+    return new Entry(
+        item.id(),
+        item.shard(),
+        item.event().what().getStampMillis(),
+        switch (format) {
+          case STANDARD -> json(json -> events.write(json, item.event(), item.id()));
+          case ZONEMTA ->
+              form(
+                  item.event().message().id().toString(),
+                  item.event().recipient(),
+                  item.event().what().getSeq(),
+                  item.event().message().envelope().getSender(),
+                  category(item.event().what().getCategory()),
+                  item.event().what().getStampMillis(),
+                  item.event().what().getReply());
+        });
+  }
+
+  /** Returns the event that reports the loss of other events. */
+  static Entry gap(long fromMillis, long untilMillis) {
+    String id = Long.toHexString(fromMillis) + "-" + Long.toHexString(untilMillis) + "-gap";
+    return new Entry(
+        id,
+        0,
+        untilMillis,
+        json(
+            json -> {
+              json.writeStartObject();
+              json.writeStringField("id", id);
+              json.writeStringField("type", "gap");
+              json.writeStringField("time", Instant.ofEpochMilli(untilMillis).toString());
+              json.writeStringField("after", Instant.ofEpochMilli(fromMillis).toString());
+              json.writeStringField("before", Instant.ofEpochMilli(untilMillis).toString());
+              json.writeEndObject();
+            }));
+  }
+
+  /** Returns a request with an invented event, which an operator uses for a test. */
+  static WebhookRequest sample(WebhookConfig.Format format, Instant now) {
+    Entry event =
+        switch (format) {
+          case STANDARD -> sampleEvent(now);
+          case ZONEMTA ->
+              new Entry(
+                  Long.toHexString(now.toEpochMilli()) + "-test",
+                  0,
+                  now.toEpochMilli(),
+                  form(
+                      "000000000000000000",
+                      "recipient@example.com",
+                      1,
+                      "sender@example.com",
+                      "other",
+                      now.toEpochMilli(),
+                      "550 5.0.0 Test of the webhook, not a bounce"));
+        };
+    return requests(format, List.of(event), id(event.id())).getFirst();
+  }
+
+  /** Returns an event of the type test. */
+  static Entry sampleEvent(Instant now) {
+    String id = Long.toHexString(now.toEpochMilli()) + "-test";
+    return new Entry(
+        id,
+        0,
+        now.toEpochMilli(),
+        json(
+            json -> {
+              json.writeStartObject();
+              json.writeStringField("id", id);
+              json.writeStringField("type", "test");
+              json.writeStringField("time", now.toString());
+              json.writeStringField("reason", "requested with mailraft webhook test");
+              json.writeEndObject();
+            }));
+  }
+
+  /**
+   * Returns the requests for a batch.
+   *
+   * @param batchId id of the batch; a format with one request for each event derives ids from those
+   *     of the events
+   */
+  static List<WebhookRequest> requests(
+      WebhookConfig.Format format, List<Entry> entries, String batchId) {
+    return switch (format) {
+      case STANDARD -> List.of(new WebhookRequest(batchId, MediaType.JSON, body(entries)));
+      case ZONEMTA ->
+          entries.stream()
+              .map(entry -> new WebhookRequest(id(entry.id()), MediaType.FORM_DATA, entry.body()))
+              .toList();
+    };
+  }
+
+  private static byte[] body(List<Entry> entries) {
+    long newest = entries.stream().mapToLong(Entry::millis).max().orElse(0);
+    return StandardWebhooks.body(
+        Instant.ofEpochMilli(newest), entries.stream().map(Entry::body).toList());
+  }
+
+  /** Returns a request id for a text. */
+  static String id(String identity) {
+    try {
+      byte[] hash =
+          MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));
+      return ID_PREFIX + HexFormat.of().formatHex(hash, 0, ID_BYTES);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("no SHA-256", e);
+    }
+  }
+
+  /** Writer of a JSON value. */
+  private interface JsonWriter {
+    void write(JsonGenerator json) throws IOException;
+  }
+
+  private static byte[] json(JsonWriter writer) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (JsonGenerator json = JSON.createGenerator(out)) {
+      writer.write(json);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // The output is in memory.
+    }
+    return out.toByteArray();
+  }
+
+  private static byte[] form(
+      String id, String to, int seq, String from, String category, long millis, String response) {
+    return QueryParams.builder()
+        .add("id", id)
+        .add("to", to)
+        .add("seq", String.format("%0" + SEQ_DIGITS + "x", seq))
+        .add("returnPath", from)
+        .add("category", category)
+        .add("time", String.valueOf(millis))
+        .add("response", response)
+        .build()
+        .toQueryString()
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns the name of a category in ZoneMTA. */
+  private static String category(ReplyCategory category) {
+    return switch (category) {
+      case RECIPIENT_UNKNOWN, INACTIVE, SUPPRESSED -> "recipient";
+      case MAILBOX_FULL -> "capacity";
+      case SPAM_CONTENT -> "spam";
+      case IP_BLOCKLISTED -> "blacklist";
+      case DOMAIN_REPUTATION -> "block";
+      case AUTHENTICATION -> "dmarc";
+      case RATE_LIMITED -> "rate";
+      case GREYLISTED -> "greylist";
+      case ROUTING_DNS, SENDER_DNS -> "dns";
+      case MESSAGE_TOO_LARGE -> "message";
+      case PROTOCOL_ERROR, TLS_REQUIRED -> "protocol";
+      case POLICY -> "policy";
+      case TEMPORARY_SYSTEM, SIGNING_FAILED, OTHER, REPLY_CATEGORY_UNSPECIFIED, UNRECOGNIZED ->
+          "other";
+    };
+  }
+}

@@ -1,0 +1,79 @@
+package io.mailraft.ingress.http.connection;
+
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.security.auth.ClientNetwork;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPipeline;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Admission of connections to the HTTP listener. Connections from addresses outside of the allow
+ * list, and connections above the limit, are closed at once. A connection from a proxy does not
+ * count for a client, because it carries requests of many clients.
+ */
+public final class ConnectionAdmission {
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionAdmission.class);
+
+  /** Heap for a connection: a client can send this much before it is authenticated. */
+  private static final long BYTES_PER_CONNECTION = 256 << 10;
+
+  private static final long LOG_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final HttpConfig config;
+  private final Places connections;
+  private final AtomicLong logged = new AtomicLong(System.nanoTime() - LOG_NANOS);
+
+  public ConnectionAdmission(HttpConfig config) {
+    this(config, Math.clamp(Runtime.getRuntime().maxMemory() / BYTES_PER_CONNECTION, 64, 4096));
+  }
+
+  /**
+   * @param max limit of open connections
+   */
+  public ConnectionAdmission(HttpConfig config, int max) {
+    this.config = config;
+    this.connections = new Places(max);
+  }
+
+  /**
+   * Admits the connection of a new pipeline, or closes it if a limit or the allow list forbids it.
+   */
+  public void admit(ChannelPipeline pipeline) {
+    Channel channel = pipeline.channel();
+    if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
+      var _ = channel.close(); // The client has disconnected.
+      return;
+    }
+    InetAddress address = remote.getAddress();
+    boolean proxy = Cidr.anyContains(config.proxies(), address);
+    if (!proxy && !config.allow().isEmpty() && !Cidr.anyContains(config.allow(), address)) {
+      reject(channel, address, "address not in the allow list of " + config.listen());
+      return;
+    }
+    String client = proxy ? "connection " + channel.id().asLongText() : ClientNetwork.of(address);
+    connections
+        .take(client, () -> Disconnect.soon(channel))
+        .ifPresentOrElse(
+            place -> channel.closeFuture().addListener(_ -> place.release()),
+            () -> reject(channel, address, "limit of open connections reached"));
+  }
+
+  private void reject(Channel channel, InetAddress address, String reason) {
+    long now = System.nanoTime();
+    long last = logged.get();
+    if (now - last >= LOG_NANOS && logged.compareAndSet(last, now)) {
+      LOG.warn(
+          "HTTP connection rejected address={} reason=\"{}\"", address.getHostAddress(), reason);
+    }
+    // Closes with a reset, without TIME_WAIT, because rejected clients may reconnect quickly.
+    channel.config().setOption(ChannelOption.SO_LINGER, 0);
+    var _ = channel.close();
+  }
+}

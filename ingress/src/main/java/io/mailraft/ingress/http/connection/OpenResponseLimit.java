@@ -1,0 +1,73 @@
+package io.mailraft.ingress.http.connection;
+
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.logging.RequestLogProperty;
+import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.ingress.http.server.RequestLimiter;
+import io.mailraft.security.auth.ClientNetwork;
+import io.netty.channel.Channel;
+import java.util.Optional;
+
+/**
+ * Limit of responses that clients have not read completely. Without it, clients that send requests
+ * and read nothing could fill the heap with responses.
+ */
+public final class OpenResponseLimit implements DecoratingHttpServiceFunction {
+  private static final long BYTES_PER_RESPONSE = 128 << 10;
+
+  /** Limit of concurrent requests of one HTTP/2 connection. */
+  public static final int STREAMS_PER_CONNECTION = 100;
+
+  private static final int REFUSALS_MIN = 2 * STREAMS_PER_CONNECTION;
+
+  private final Places responses;
+
+  /** Unread refusals hold their requests, too. Above this limit, the connection closes. */
+  private final RequestLimiter refusals;
+
+  /** Creates a limit that fits the heap. */
+  public OpenResponseLimit() {
+    this(Math.clamp(Runtime.getRuntime().maxMemory() / BYTES_PER_RESPONSE, 128, 8192));
+  }
+
+  /**
+   * @param max limit for all clients together
+   */
+  OpenResponseLimit(int max) {
+    this.responses = new Places(max);
+    this.refusals = new RequestLimiter(Math.max(REFUSALS_MIN, max / 4));
+  }
+
+  @Override
+  public HttpResponse serve(
+      HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
+    String client = ClientNetwork.of(context.clientAddress());
+    Optional<Places.Place> place = responses.take(client, () -> Disconnect.soon(context));
+    if (place.isEmpty()) {
+      if (refusals.acquire(client) == RequestLimiter.Permit.ACQUIRED) {
+        RequestEnd.then(context, () -> refusals.release(client));
+      } else {
+        close(context);
+      }
+      return HttpResponse.of(
+          ResponseHeaders.of(HttpStatus.SERVICE_UNAVAILABLE, HttpHeaderNames.RETRY_AFTER, "5"));
+    }
+    RequestEnd.afterWork(context, place.get()::release);
+    return delegate.serve(context, request);
+  }
+
+  /** Skips the handlers of HTTP and TLS, which would wait until the client reads. */
+  private static void close(ServiceRequestContext context) {
+    Channel channel = context.log().ensureAvailable(RequestLogProperty.SESSION).channel();
+    if (channel != null && channel.isOpen()) {
+      var _ = channel.pipeline().firstContext().close();
+    }
+  }
+}

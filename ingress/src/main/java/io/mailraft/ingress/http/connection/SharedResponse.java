@@ -1,0 +1,117 @@
+package io.mailraft.ingress.http.connection;
+
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.ingress.http.server.Content;
+import io.mailraft.ingress.http.server.RequestEnd;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Service with a large response that is expensive to compute. Requests that arrive during a
+ * computation share its result. If the results that clients have not read need too much memory, the
+ * clients of the oldest one are disconnected (I13).
+ */
+public final class SharedResponse implements HttpService {
+  private static final int HEAP_DIVISOR = 32;
+
+  private final long unreadBytesMax;
+  private final Supplier<String> content;
+  private final MediaType type;
+  private final AtomicReference<CompletableFuture<Content>> running = new AtomicReference<>();
+
+  /** Requests by their result, the oldest first. Guarded by this. */
+  private final SequencedMap<Content, Set<ServiceRequestContext>> readers = new LinkedHashMap<>();
+
+  private long unreadBytes;
+
+  /**
+   * @param content computes the response; may block
+   */
+  public SharedResponse(Supplier<String> content, MediaType type) {
+    this(content, type, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+  }
+
+  SharedResponse(Supplier<String> content, MediaType type, long unreadBytesMax) {
+    this.unreadBytesMax = unreadBytesMax;
+    this.content = content;
+    this.type = type;
+  }
+
+  @Override
+  public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
+    return RequestEnd.respondLater(
+        context,
+        result(context.blockingTaskExecutor().withoutContext())
+            .thenApply(data -> respond(context, data)));
+  }
+
+  private HttpResponse respond(ServiceRequestContext context, Content data) {
+    addReader(context, data);
+    RequestEnd.then(context, () -> removeReader(context, data));
+    return data.response(ResponseHeaders.builder(HttpStatus.OK).contentType(type).build());
+  }
+
+  private synchronized void addReader(ServiceRequestContext context, Content data) {
+    if (!readers.containsKey(data)) {
+      unreadBytes += data.length();
+    }
+    readers.computeIfAbsent(data, _ -> new HashSet<>()).add(context);
+    while (unreadBytes > unreadBytesMax && readers.size() > 2) {
+      var oldest = readers.pollFirstEntry();
+      unreadBytes -= oldest.getKey().length();
+      oldest.getValue().forEach(Disconnect::soon);
+    }
+  }
+
+  private synchronized void removeReader(ServiceRequestContext context, Content data) {
+    Set<ServiceRequestContext> requests = readers.get(data);
+    if (requests != null && requests.remove(context) && requests.isEmpty()) {
+      readers.remove(data);
+      unreadBytes -= data.length();
+    }
+  }
+
+  private CompletableFuture<Content> result(Executor executor) {
+    CompletableFuture<Content> own = new CompletableFuture<>();
+    CompletableFuture<Content> first = running.compareAndExchange(null, own);
+    if (first != null) {
+      return first;
+    }
+    try {
+      var _ =
+          CompletableFuture.supplyAsync(content, executor)
+              .thenApply(text -> new Content(text.getBytes(StandardCharsets.UTF_8)))
+              // Also after an Error. Otherwise all later requests would wait for this computation.
+              .whenComplete((data, failure) -> end(own, data, failure));
+    } catch (RejectedExecutionException e) {
+      end(own, null, e);
+    }
+    return own;
+  }
+
+  private void end(
+      CompletableFuture<Content> own, @Nullable Content data, @Nullable Throwable failure) {
+    running.set(null);
+    if (data == null) {
+      own.completeExceptionally(
+          failure == null ? new IllegalStateException("no response") : failure);
+    } else {
+      own.complete(data);
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.mailraft.ingress.http.resend;
+
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.SubmissionEndpoints;
+import io.mailraft.ingress.http.v1.BatchEndpoint;
+import io.mailraft.ingress.http.v1.MessageSubmitter;
+import io.mailraft.queue.model.QueueException;
+
+/** HTTP calls below {@code /resend}. */
+public final class ResendApi {
+  private static final int BATCH_HEAP_DIVISOR = 8;
+
+  private final SubmissionEndpoints shared;
+  private final EmailEndpoints emails;
+  private final BatchEndpoint batch;
+
+  public ResendApi(SubmissionEndpoints shared) {
+    this.shared = shared;
+    HttpSubmissionContext context = shared.context();
+    MessageSubmitter submitter =
+        new MessageSubmitter(
+            context, shared.spools(), (reader, _) -> new ResendFields(reader, context.clock()));
+    this.emails = new EmailEndpoints(context, submitter, shared.access());
+    this.batch =
+        new BatchEndpoint(
+            context,
+            shared.spools(),
+            submitter,
+            new ResendBatch(),
+            Runtime.getRuntime().maxMemory() / BATCH_HEAP_DIVISOR);
+  }
+
+  /** Registers the calls with a server. */
+  public void register(ServerBuilder server) {
+    server
+        .route()
+        .post(ResendErrors.PATH + "/emails")
+        .build(service(AccessRight.SEND, emails::send))
+        .route()
+        .post(ResendErrors.PATH + "/emails/batch")
+        .build(service(AccessRight.SEND, batch))
+        .route()
+        .get(ResendErrors.PATH + "/emails/{id}")
+        .build(service(AccessRight.READ, emails::get))
+        .route()
+        .post(ResendErrors.PATH + "/emails/{id}/cancel")
+        .build(service(AccessRight.OPERATE, emails::cancel));
+  }
+
+  private HttpService service(AccessRight right, BlockingCalls.Call call) {
+    return shared.service(
+        right,
+        exchange -> {
+          try {
+            call.serve(exchange);
+          } catch (QueueException e) {
+            if (e.reason() == QueueException.Reason.KEY_USED) {
+              throw new ApiException(HttpStatus.CONFLICT, "KeyUsed", e.text());
+            }
+            throw e;
+          }
+        },
+        ResendErrors.FORMAT);
+  }
+}

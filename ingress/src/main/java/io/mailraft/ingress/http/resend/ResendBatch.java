@@ -1,0 +1,102 @@
+package io.mailraft.ingress.http.resend;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.ingress.http.server.ApiError;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.v1.BatchEndpoint;
+import io.mailraft.ingress.http.v1.BatchResponse;
+import io.mailraft.ingress.http.v1.MessageSubmitter;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.spool.SpoolFile;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Format of a batch. By default, no email is sent if one is invalid. With {@code
+ * x-batch-validation: permissive}, the valid ones are sent.
+ */
+final class ResendBatch implements BatchEndpoint.Format {
+  private static final int EMAILS_MAX = 100;
+
+  @Override
+  public boolean allOrNone(HttpCall exchange, int messages) throws IOException {
+    if (messages == 0 || messages > EMAILS_MAX) {
+      throw new JsonInputException(
+          JsonInputException.Fault.INVALID_CONTENT,
+          "a batch has 1 to " + EMAILS_MAX + " emails, not " + messages);
+    }
+    return !isPermissive(exchange);
+  }
+
+  private static boolean isPermissive(HttpCall exchange) {
+    return exchange.header("x-batch-validation").filter("permissive"::equals).isPresent();
+  }
+
+  @Override
+  public BatchResponse response(SpoolFile spool, int messages) {
+    return new Response();
+  }
+
+  private static final class Response implements BatchResponse {
+    private final Map<Integer, String> ids = new TreeMap<>();
+    private final Map<Integer, ApiError> errors = new TreeMap<>();
+
+    @Override
+    public synchronized void accepted(int index, MessageSubmitter.Submitted submitted) {
+      ids.put(index, submitted.submission().accepted().id().toString());
+    }
+
+    @Override
+    public synchronized void refused(int index, ApiError apiError) {
+      errors.put(index, apiError);
+    }
+
+    /** Returns the error for valid emails that were refused; 503 if a repetition can send more. */
+    private ApiException incomplete() {
+      String count =
+          "%d of %d emails were not accepted".formatted(errors.size(), errors.size() + ids.size());
+      for (ApiError error : errors.values()) {
+        if (!error.status().isClientError() || error.retryAfter().isPresent()) {
+          return new ApiException(
+              HttpStatus.SERVICE_UNAVAILABLE,
+              error.code(),
+              count + "; repeat the batch with the same idempotency key: " + error.message());
+        }
+      }
+      ApiError first = errors.values().iterator().next();
+      return new ApiException(first.status(), first.code(), count + ": " + first.message());
+    }
+
+    @Override
+    public synchronized void send(HttpCall exchange) throws IOException {
+      if (!errors.isEmpty() && !isPermissive(exchange)) {
+        throw incomplete();
+      }
+      exchange.json(
+          HttpStatus.OK,
+          json -> {
+            json.writeStartObject();
+            json.writeArrayFieldStart("data");
+            for (String id : ids.values()) {
+              json.writeStartObject();
+              json.writeStringField("id", id);
+              json.writeEndObject();
+            }
+            json.writeEndArray();
+            if (isPermissive(exchange)) {
+              json.writeArrayFieldStart("errors");
+              for (Map.Entry<Integer, ApiError> error : errors.entrySet()) {
+                json.writeStartObject();
+                json.writeNumberField("index", error.getKey());
+                json.writeStringField("message", error.getValue().message());
+                json.writeEndObject();
+              }
+              json.writeEndArray();
+            }
+            json.writeEndObject();
+          });
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.mailraft.ingress.http.server;
+
+import com.linecorp.armeria.common.HttpStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Thrown to end a request with an error response. The client gets the message. */
+public final class ApiException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  private final transient HttpStatus status;
+  private final String code;
+  private final transient Optional<Duration> retryAfter;
+
+  /**
+   * @param status status of the response
+   * @param code machine-readable error code
+   */
+  public ApiException(HttpStatus status, String code, String message) {
+    this(status, code, message, Optional.empty());
+  }
+
+  /**
+   * @param retryAfter time after which a retry can succeed
+   */
+  public ApiException(
+      HttpStatus status, String code, String message, Optional<Duration> retryAfter) {
+    super(message);
+    this.status = status;
+    this.code = code;
+    this.retryAfter = retryAfter;
+  }
+
+  HttpStatus status() {
+    return status;
+  }
+
+  public String code() {
+    return code;
+  }
+
+  Optional<Duration> retryAfter() {
+    return retryAfter;
+  }
+}

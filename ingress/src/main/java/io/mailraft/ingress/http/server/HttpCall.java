@@ -1,0 +1,287 @@
+package io.mailraft.ingress.http.server;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.util.SafeCloseable;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.auth.ClientNetwork;
+import io.mailraft.security.auth.TlsIdentity;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/** HTTP request and its response. Used by the one thread that serves the request. */
+public final class HttpCall {
+  private static final JsonFactory JSON = new JsonFactory();
+
+  /** Heap that each request can hold without a reservation, because their number is limited. */
+  public static final int UNRESERVED_BYTES = 128 << 10;
+
+  /** Heap for the objects of a stored row, in addition to its texts. */
+  private static final int ROW_BYTES = 400;
+
+  private final ServiceRequestContext context;
+  private final HttpRequest request;
+  private final ErrorFormat errors;
+  private final Duration stallTimeout;
+  private final Duration bodyTimeout;
+  private final HeapBudget budget;
+  private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+  private Optional<RequestBodyStream> body = Optional.empty();
+  private Optional<ResponseStream> stream = Optional.empty();
+  private Optional<HeapReservation> heap = Optional.empty();
+  private long heldBytes = UNRESERVED_BYTES;
+
+  /** Writes a JSON document. */
+  @FunctionalInterface
+  public interface JsonBody {
+    /** Writes one value. */
+    void writeTo(JsonGenerator json) throws IOException;
+  }
+
+  HttpCall(
+      ServiceRequestContext context,
+      HttpRequest request,
+      ErrorFormat errors,
+      Duration stallTimeout,
+      Duration bodyTimeout,
+      HeapBudget budget) {
+    this.budget = budget;
+    this.context = context;
+    this.request = request;
+    this.errors = errors;
+    this.stallTimeout = stallTimeout;
+    this.bodyTimeout = bodyTimeout;
+  }
+
+  /** Completes with the response. */
+  CompletableFuture<HttpResponse> answer() {
+    return answer;
+  }
+
+  /** Runs a task for which {@code ServiceRequestContext.current()} returns that of this request. */
+  public <T> T inContext(Supplier<T> task) {
+    try (SafeCloseable _ = context.push()) {
+      return task.get();
+    }
+  }
+
+  /** Returns a path parameter, decoded. */
+  public String path(String name) {
+    return Optional.ofNullable(context.pathParam(name))
+        .orElseThrow(() -> new IllegalArgumentException("the route has no path parameter " + name));
+  }
+
+  /** Returns the names of all query parameters, decoded. */
+  public Set<String> queryNames() {
+    return context.queryParams().names();
+  }
+
+  /** Returns the first value of a query parameter, decoded. */
+  public Optional<String> query(String name) {
+    return Optional.ofNullable(context.queryParam(name));
+  }
+
+  /** Returns all values of a query parameter, decoded. */
+  public List<String> queries(String name) {
+    return context.queryParams().getAll(name);
+  }
+
+  /** Returns the first request header field with this name. */
+  public Optional<String> header(String name) {
+    return Optional.ofNullable(request.headers().get(name.toLowerCase(Locale.ROOT)));
+  }
+
+  /** Returns the media type of the body; empty if it is missing or invalid. */
+  public Optional<MediaType> contentType() {
+    return Optional.ofNullable(request.contentType());
+  }
+
+  /** Returns the value of Content-Length. */
+  public OptionalLong contentLength() {
+    long length = request.headers().contentLength();
+    return length < 0 ? OptionalLong.empty() : OptionalLong.of(length);
+  }
+
+  /** Returns the address of the client, as reported by a trusted proxy if there is one. */
+  public InetAddress client() {
+    return context.clientAddress();
+  }
+
+  /** Returns the address from which the connection comes. It can be that of a proxy. */
+  public InetAddress peer() {
+    return context.remoteAddress().getAddress();
+  }
+
+  /** Returns the key for limits per client: the account, or else the network of the address. */
+  public String clientName() {
+    return ClientNetwork.name(account(), client());
+  }
+
+  /** Returns the authenticated account; empty if the client has not authenticated. */
+  public Optional<Account> account() {
+    return Account.of(context);
+  }
+
+  /**
+   * Returns whether the login of the client is still valid. Streams must end if it is not, because
+   * the account may have been removed.
+   */
+  public boolean isLoginValid() {
+    return Account.isCurrent(context);
+  }
+
+  /**
+   * Ends long work whose response nobody waits for.
+   *
+   * @throws ClientDisconnectedException if the client has disconnected or cancelled the request
+   */
+  public void checkClientWaits() throws ClientDisconnectedException {
+    Throwable cause = context.cancellationCause();
+    if (cause != null) {
+      throw new ClientDisconnectedException("the client does not wait for the response", cause);
+    }
+  }
+
+  /** Returns the TLS version and cipher of the connection; empty without TLS. */
+  public String tls() {
+    return Optional.ofNullable(context.sslSession()).map(TlsIdentity::words).orElse("");
+  }
+
+  /** Returns the body from its first byte. Must be called only once. */
+  public InputStream body() {
+    RequestBodyStream opened =
+        new RequestBodyStream(request, context.eventLoop(), stallTimeout, bodyTimeout);
+    body = Optional.of(opened);
+    return opened;
+  }
+
+  /** Sends a small JSON document. */
+  public void json(HttpStatus status, JsonBody content) throws IOException {
+    answer(ResponseHeaders.builder(status), MediaType.JSON_UTF_8, bytes(content));
+  }
+
+  private void answer(ResponseHeadersBuilder headers, MediaType type, byte[] bytes) {
+    answer.complete(HttpResponse.of(headers.contentType(type).build(), HttpData.wrap(bytes)));
+  }
+
+  /** Returns a small JSON document as bytes. */
+  static byte[] bytes(JsonBody content) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    write(bytes, content);
+    return bytes.toByteArray();
+  }
+
+  /**
+   * Reserves heap for data that stays in memory while the request waits for its client (I13). The
+   * request keeps the largest amount until it ends, so a page can replace the previous one.
+   *
+   * @throws JsonInputException if the memory is not available
+   */
+  public void hold(long bytes) throws JsonInputException {
+    if (bytes > heldBytes) {
+      heap = heap.or(() -> Optional.of(budget.share(clientName())));
+      JsonInputException.take(heap.orElseThrow(), bytes - heldBytes, () -> "the requested data");
+      heldBytes = bytes;
+    }
+  }
+
+  /**
+   * Reserves heap for a page of stored rows, like {@link #hold(long)}.
+   *
+   * @param storedBytes returns the size of a row
+   */
+  public <T> void hold(List<T> rows, ToIntFunction<T> storedBytes) throws JsonInputException {
+    hold(
+        rows.stream()
+            .mapToLong(row -> ROW_BYTES + (long) Character.BYTES * storedBytes.applyAsInt(row))
+            .sum());
+  }
+
+  /** Sends a JSON document of any size as a stream. */
+  public void jsonStream(JsonBody content) throws IOException {
+    OutputStream out = stream(MediaType.JSON_UTF_8, OptionalLong.empty());
+    write(out, content);
+    // Not closed after an exception: the client would take a closed response for a complete one.
+    out.close();
+  }
+
+  private static void write(OutputStream out, JsonBody content) throws IOException {
+    JsonGenerator json = JSON.createGenerator(out);
+    json.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+    content.writeTo(json);
+    json.writeRaw('\n');
+    json.close();
+  }
+
+  /**
+   * Starts a response with status 200 and a streamed body. The response is complete only after the
+   * stream is closed.
+   *
+   * @param length length of the body in bytes, if known
+   */
+  public OutputStream stream(MediaType type, OptionalLong length) {
+    HttpResponseWriter writer = HttpResponse.streaming();
+    ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK).contentType(type);
+    length.ifPresent(headers::contentLength);
+    writer.write(headers.build());
+    answer.complete(writer);
+    ResponseStream opened = new ResponseStream(writer, stallTimeout);
+    stream = Optional.of(opened);
+    return opened;
+  }
+
+  /** Sends an error response, or aborts the response if it has already started. */
+  void fail(ApiError apiError) {
+    if (stream.isPresent()) {
+      stream.get().abort(new IOException(apiError.message()));
+      return;
+    }
+    ResponseHeadersBuilder headers = ResponseHeaders.builder(apiError.status());
+    apiError
+        .retryAfter()
+        .ifPresent(
+            after -> headers.set(HttpHeaderNames.RETRY_AFTER, String.valueOf(after.toSeconds())));
+    answer(headers, errors.mediaType(), errors.body(apiError, context.path()));
+  }
+
+  /** Ends the exchange: stops reading the body, and aborts an incomplete response. */
+  void end() {
+    heap.ifPresent(HeapReservation::close);
+    body.ifPresent(RequestBodyStream::close);
+    // Has no effect if the response was closed.
+    stream.ifPresent(started -> started.abort(new IOException("the response was not completed")));
+    if (!answer.isDone()) {
+      fail(
+          ApiError.of(
+              HttpStatus.INTERNAL_SERVER_ERROR,
+              "InternalError",
+              "internal error: the request was not answered",
+              Optional.empty()));
+    }
+  }
+}

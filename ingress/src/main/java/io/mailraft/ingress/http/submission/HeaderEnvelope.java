@@ -1,0 +1,101 @@
+package io.mailraft.ingress.http.submission;
+
+import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.address.AddressList;
+import io.mailraft.mail.address.Mailbox;
+import io.mailraft.mail.header.HeaderList;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Envelope of a raw message, from the query parameters or else from the message's header fields.
+ */
+public final class HeaderEnvelope {
+  private final AddressLimit limit;
+  private final Optional<String> sender;
+  private final List<Mailbox> recipients = new ArrayList<>();
+
+  /**
+   * Creates an envelope from the query parameters.
+   *
+   * @param from envelope sender; "" or "&lt;&gt;" for the null sender
+   * @param to address lists
+   * @param limit limit for the addresses of the message
+   * @throws JsonInputException if an address list is invalid or empty
+   */
+  public HeaderEnvelope(Optional<String> from, List<String> to, AddressLimit limit)
+      throws JsonInputException {
+    this.limit = limit;
+    this.sender = from.isPresent() ? Optional.of(reversePath(from.get())) : Optional.empty();
+    for (String list : to) {
+      AddressList.parse("the parameter to", list, limit)
+          .forEach(namedAddress -> recipients.addAll(namedAddress.mailboxes()));
+    }
+    if (!to.isEmpty() && recipients.isEmpty()) {
+      throw new JsonInputException(Fault.NO_RECIPIENTS, "the parameter to contains no address");
+    }
+  }
+
+  private static String reversePath(String text) throws JsonInputException {
+    if (text.isBlank() || text.strip().equals("<>")) {
+      return "";
+    }
+    List<Mailbox> found =
+        AddressList.parse("the parameter from", text).stream()
+            .flatMap(namedAddress -> namedAddress.mailboxes().stream())
+            .toList();
+    if (found.size() != 1) {
+      throw new JsonInputException(
+          Fault.INVALID_PARAMETER, "the parameter from must be one address; found " + found.size());
+    }
+    return found.getFirst().address();
+  }
+
+  /** Returns the envelope from the header fields of a message alone. */
+  public static MailEnvelope of(HeaderList headers, AddressLimit limit) throws JsonInputException {
+    return new HeaderEnvelope(Optional.empty(), List.of(), limit).with(headers);
+  }
+
+  /**
+   * Returns the envelope, with missing parts from the header fields.
+   *
+   * @throws JsonInputException if there is no sender or no recipient
+   */
+  public MailEnvelope with(HeaderList headers) throws JsonInputException {
+    List<Mailbox> to = new ArrayList<>(recipients);
+    if (to.isEmpty()) {
+      for (String name : List.of("to", "cc", "bcc")) {
+        to.addAll(headers.mailboxes(name, limit));
+      }
+    }
+    if (to.isEmpty()) {
+      throw new JsonInputException(
+          Fault.NO_RECIPIENTS,
+          "the message has no recipient; add To, Cc or Bcc, or the query parameter to");
+    }
+    String from = sender.isPresent() ? sender.get() : sender(headers);
+    boolean utf8 =
+        Stream.concat(
+                Stream.concat(Stream.of(from), to.stream().map(Mailbox::address)),
+                Stream.of("from", "sender", "reply-to", "to", "cc")
+                    .flatMap(name -> headers.addresses(name).stream()))
+            .anyMatch(address -> address.chars().anyMatch(c -> c > 0x7e));
+    return new MailEnvelope(from, to, utf8);
+  }
+
+  private String sender(HeaderList headers) throws JsonInputException {
+    for (String name : List.of("from", "sender")) {
+      List<Mailbox> found = headers.mailboxes(name, limit);
+      if (!found.isEmpty()) {
+        return found.getFirst().address();
+      }
+    }
+    throw new JsonInputException(
+        Fault.INVALID_CONTENT, "the message has no sender; add From, or the query parameter from");
+  }
+}

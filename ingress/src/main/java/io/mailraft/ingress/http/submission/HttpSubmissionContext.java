@@ -1,0 +1,121 @@
+package io.mailraft.ingress.http.submission;
+
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.submission.SenderRights;
+import io.mailraft.ingress.submission.SubmissionContext;
+import io.mailraft.ingress.submission.ZoneChooser;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.policy.access.AccessControl;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.MessageHook;
+import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.security.account.ReservedDomains;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Dependencies and limits that all HTTP submissions share. The limits are those of the node's first
+ * SMTP listener.
+ *
+ * @param context queue, router and limits
+ * @param listener settings of the listener
+ * @param reserved returns the domains that accounts have; empty before the node has read them
+ * @param hook hook that is called for each message
+ * @param metrics counters of accepted messages
+ */
+public record HttpSubmissionContext(
+    SubmissionContext context,
+    HttpConfig listener,
+    Supplier<Optional<ReservedDomains>> reserved,
+    Optional<MessageHook> hook,
+    HttpAcceptMetrics metrics) {
+
+  /** Name of the listener in ZoneMTA for messages over HTTP. */
+  private static final String LISTENER = "api";
+
+  /** Creates the context of a node. */
+  public static HttpSubmissionContext of(
+      MailraftConfig config,
+      MessageSubmission uploads,
+      ZoneChooser zones,
+      InstantSource clock,
+      HeapBudget heap,
+      Supplier<HookChain> hooks,
+      AccessControl access,
+      HttpAcceptMetrics metrics) {
+    return new HttpSubmissionContext(
+        new SubmissionContext(
+            LISTENER,
+            config.smtp().getFirst(),
+            config.http().hideClientAddress(),
+            config.http().scheduleByDate(),
+            config.node().id(),
+            uploads,
+            zones,
+            clock,
+            heap,
+            hooks),
+        config.http(),
+        access.authenticator()::reservedDomains,
+        access.hook(),
+        metrics);
+  }
+
+  /** Returns whether all clients may choose zones, users and origins. */
+  public boolean trusted() {
+    return listener.trustRouting();
+  }
+
+  /** Returns the rights of the client of a request. */
+  SenderRights rights(HttpCall exchange) {
+    return exchange
+        .account()
+        .map(account -> SenderRights.of(account, reserved))
+        .orElseGet(
+            () ->
+                SenderRights.withoutAccount(
+                    AnonymousRights.of(listener, exchange).contains(AccessRight.SEND),
+                    listener.auth(),
+                    reserved));
+  }
+
+  SmtpConfig limits() {
+    return context.limits();
+  }
+
+  /** Returns the limit of the message size, in bytes. */
+  public long maxMessageBytes() {
+    return limits().maxMessageBytes();
+  }
+
+  /** Returns the limit of recipients for each message. */
+  public int maxRecipients() {
+    return limits().maxRecipients();
+  }
+
+  /** Returns the longest time without data from a client. */
+  public Duration stallTimeout() {
+    return limits().commandTimeout();
+  }
+
+  /** Returns the longest time for a complete request. */
+  public Duration requestTimeout() {
+    return limits().dataTimeout();
+  }
+
+  /** Returns the heap budget of requests. */
+  public HeapBudget heap() {
+    return context.heap();
+  }
+
+  /** Returns the clock for the time of acceptance. */
+  public InstantSource clock() {
+    return context.clock();
+  }
+}

@@ -1,0 +1,97 @@
+package io.mailraft.ingress.http.submission;
+
+import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.ingress.compose.MessageDraft;
+import io.mailraft.ingress.submission.AcceptedMessage;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.queue.model.QueueException;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Submitter of messages that were described in JSON. */
+public final class JsonMessageSubmitter {
+  private JsonMessageSubmitter() {}
+
+  /**
+   * Message that was committed to the queue.
+   *
+   * @param mail envelope
+   * @param accepted id and counts of the message
+   */
+  public record Submitted(MailEnvelope mail, AcceptedMessage accepted) {}
+
+  /**
+   * Composes a message and submits it. Returns after a majority of nodes has the message on disk
+   * (I1).
+   *
+   * @param heap heap reservation for the envelope
+   * @throws QueueException if the queue rejected the message, or if the result is unknown
+   * @throws IOException if the message is invalid or cannot be read
+   */
+  public static Submitted submit(
+      MessageDraft draft,
+      HttpSubmissionContext context,
+      ApiClient client,
+      SubmissionOptions options,
+      HeapReservation heap)
+      throws IOException, QueueException {
+    draft.check();
+    Optional<MailEnvelope> named = draft.envelope();
+    return RefusalLog.logged(
+        context, client, named, () -> submit(draft, named, context, client, options, heap));
+  }
+
+  private static Submitted submit(
+      MessageDraft draft,
+      Optional<MailEnvelope> named,
+      HttpSubmissionContext context,
+      ApiClient client,
+      SubmissionOptions options,
+      HeapReservation heap)
+      throws IOException, QueueException {
+    if (named.isPresent()) {
+      StreamedSubmission.check(named.get(), draft.dsn(), context);
+      Optional<Submitted> earlier = findRepeated(named.get(), context, options);
+      if (earlier.isPresent()) {
+        return earlier.get();
+      }
+    }
+    try (StreamedSubmission submission =
+        new StreamedSubmission(context, client, options, named.isEmpty(), heap)) {
+      if (draft.isRaw()) {
+        submission.copy(draft.rawContent());
+      } else {
+        submission.copy(draft::writeTo);
+      }
+      submission.end();
+      MailEnvelope mail =
+          named.isPresent()
+              ? named.get()
+              : HeaderEnvelope.of(
+                  submission.headerLines(), AddressLimit.of(context.maxRecipients(), heap));
+      if (named.isEmpty()) {
+        // For a raw message, the envelope is known only after its header fields are read.
+        StreamedSubmission.check(mail, draft.dsn(), context);
+        Optional<Submitted> earlier = findRepeated(mail, context, options);
+        if (earlier.isPresent()) {
+          return earlier.get();
+        }
+      }
+      return new Submitted(mail, submission.commit(mail, draft.dsn()));
+    }
+  }
+
+  /**
+   * Returns the result of an earlier request with the same idempotency key, if this node knows it.
+   */
+  private static Optional<Submitted> findRepeated(
+      MailEnvelope mail, HttpSubmissionContext context, SubmissionOptions options)
+      throws QueueException {
+    return context
+        .context()
+        .known(options)
+        .map(id -> new Submitted(mail, new AcceptedMessage(id, mail.recipients().size(), 0, true)));
+  }
+}

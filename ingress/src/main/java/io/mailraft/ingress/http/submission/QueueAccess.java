@@ -1,0 +1,242 @@
+package io.mailraft.ingress.http.submission;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.QueueBrowser;
+import io.mailraft.queue.shard.row.DeliveryCounts;
+import io.mailraft.security.account.Account;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Access of HTTP clients to the queue. Each client sees only the messages that its rights cover;
+ * all others look like unknown messages. Calls must not access the queue in any other way.
+ *
+ * <p>An account can read and change its own messages. The rights {@code read} and {@code operate}
+ * extend this to all messages. A client without an account has the rights of {@code
+ * http.anonymous}, for messages without an owner.
+ */
+public final class QueueAccess {
+  private final Queue queue;
+  private final HttpConfig listener;
+  private final boolean accounts;
+  private final CursorCipher cursors;
+  private final LongReads longReads = new LongReads();
+
+  /**
+   * @param listener settings with the rights of clients without an account
+   * @param accounts whether the settings of the node have accounts
+   */
+  public QueueAccess(Queue queue, HttpConfig listener, boolean accounts) {
+    this.queue = queue;
+    this.listener = listener;
+    this.accounts = accounts;
+    this.cursors = new CursorCipher(queue.entries());
+  }
+
+  /**
+   * Checks that a client has a right, at least to its own messages.
+   *
+   * @throws ApiException if the right is missing; the message names the setting
+   */
+  void check(HttpCall exchange, AccessRight right) throws ApiException {
+    Optional<Account> account = exchange.account();
+    if (account.isPresent()
+        && !has(account.get(), right)
+        && (right == AccessRight.SEND || !has(account.get(), AccessRight.SEND))) {
+      throw forbidden(
+          "account "
+              + account.get().name()
+              + " does not have the right "
+              + right.name().toLowerCase(Locale.ROOT));
+    }
+    if (exchange.account().isEmpty() && !AnonymousRights.of(listener, exchange).contains(right)) {
+      String word = right.name().toLowerCase(Locale.ROOT);
+      throw forbidden(
+          "clients without an account do not have the right "
+              + word
+              + (listener.anonymous().contains(right) ? " beyond loopback and behind proxies" : "")
+              + "; authenticate, or add "
+              + word
+              + " to http.anonymous");
+    }
+  }
+
+  /** Returns the counters of all zones that have open deliveries. Every client may read them. */
+  public Map<String, DeliveryCounts> zones() {
+    return queue.zones();
+  }
+
+  /**
+   * Returns the counters of a recipient domain.
+   *
+   * @throws ApiException if the client may not read messages of other owners
+   */
+  public DeliveryCounts domain(HttpCall exchange, String domain) throws ApiException {
+    checkReadsAll(exchange);
+    return queue.browser().domain(domain);
+  }
+
+  /**
+   * Returns the counters of the recipient domains of a zone, as {@link QueueBrowser#domains} does.
+   *
+   * @throws ApiException if the client may not read messages of other owners
+   */
+  public Map<String, DeliveryCounts> domains(
+      HttpCall exchange, String zone, String after, int limit) throws ApiException {
+    checkReadsAll(exchange);
+    return queue.browser().domains(zone, after, limit);
+  }
+
+  private void checkReadsAll(HttpCall exchange) throws ApiException {
+    check(exchange, AccessRight.READ);
+    Optional<Account> account = exchange.account();
+    if (account.isPresent() && !has(account.get(), AccessRight.READ)) {
+      throw lacks(account.get(), AccessRight.READ);
+    }
+    if (account.isEmpty() && accounts) {
+      throw forbidden(
+          "counters of recipient domains include messages of accounts; authenticate as an account"
+              + " with the right read");
+    }
+  }
+
+  /** Returns the encryption for all cursors that clients receive. */
+  public CursorCipher cursors() {
+    return cursors;
+  }
+
+  /** Returns a view of the queue with the messages that the client may read. */
+  public QueueBrowser browser(HttpCall exchange) throws ApiException {
+    return queue.browser(filter(exchange, AccessRight.READ));
+  }
+
+  /** Like {@link #browser(HttpCall)}, for calls that can read many rows. */
+  public QueueBrowser browser(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.browser(filter(exchange, AccessRight.READ), read);
+  }
+
+  /** Begins reads that wait for their turn if they are long. */
+  public LongReads.Read beginRead(HttpCall exchange) {
+    return longReads.begin(exchange.clientName());
+  }
+
+  /** Like {@link #history(HttpCall)}, for calls that can read many rows. */
+  public MessageHistory history(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.history(filter(exchange, AccessRight.READ), read);
+  }
+
+  /** Returns a view of the history with the messages that the client may read. */
+  public MessageHistory history(HttpCall exchange) throws ApiException {
+    return queue.history(filter(exchange, AccessRight.READ));
+  }
+
+  /**
+   * Returns a view of the queue with the messages that the client may change.
+   *
+   * @param id message that the client wants to change
+   * @throws ApiException if the client may read that message, but not change it
+   */
+  public QueueBrowser operable(HttpCall exchange, MessageId id) throws ApiException {
+    Optional<Account> account = exchange.account();
+    if (account.isPresent()
+        && has(account.get(), AccessRight.READ)
+        && !has(account.get(), AccessRight.OPERATE)
+        && !queue.browser(OwnerFilter.of(account.get().name())).exists(id)
+        && queue.browser().exists(id)) {
+      throw lacks(account.get(), AccessRight.OPERATE);
+    }
+    return queue.browser(filter(exchange, AccessRight.OPERATE));
+  }
+
+  /** Returns a view with the messages that the client may change, for reads of many rows. */
+  public QueueBrowser operable(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.browser(filter(exchange, AccessRight.OPERATE), read);
+  }
+
+  /**
+   * Returns whether there is a message, open or ended, that the client may change.
+   *
+   * @throws ApiException if the client may read that message, but not change it
+   */
+  public boolean canChange(HttpCall exchange, MessageId id) throws ApiException {
+    var _ = operable(exchange, id);
+    return queue.history(filter(exchange, AccessRight.OPERATE)).message(id).isPresent();
+  }
+
+  /**
+   * Returns a view of the history with the messages that the client may change.
+   *
+   * @param id message that the client wants to change, if its id is valid
+   * @throws ApiException if the client may read that message, but not change it
+   */
+  public MessageHistory changeable(HttpCall exchange, Optional<MessageId> id) throws ApiException {
+    if (id.isPresent()) {
+      var _ = operable(exchange, id.get());
+    }
+    return queue.history(filter(exchange, AccessRight.OPERATE));
+  }
+
+  /** Returns the actions on deliveries that the client may change. */
+  public DeliveryOrders orders(HttpCall exchange) throws ApiException {
+    return queue.orders(filter(exchange, AccessRight.OPERATE));
+  }
+
+  /**
+   * Returns whether the client may release a delivery that an operator has put on hold. Accounts
+   * need the right {@code operate}, also for their own messages.
+   */
+  public boolean canRelease(HttpCall exchange) {
+    return exchange.account().map(account -> has(account, AccessRight.OPERATE)).orElse(true);
+  }
+
+  private OwnerFilter filter(HttpCall exchange, AccessRight right) throws ApiException {
+    check(exchange, right);
+    return exchange
+        .account()
+        .map(account -> has(account, right) ? OwnerFilter.ALL : OwnerFilter.of(account.name()))
+        .orElse(OwnerFilter.WITHOUT_OWNER);
+  }
+
+  private static boolean has(Account account, AccessRight right) {
+    return account.rights().contains(right);
+  }
+
+  /**
+   * Returns the error for a message that does not exist, or that the client may not see.
+   *
+   * @param id the id of the request, which can be invalid
+   */
+  public static ApiException notFound(String id) {
+    return new ApiException(
+        HttpStatus.NOT_FOUND,
+        "NotFound",
+        "message "
+            + JsonInputException.quoted(id)
+            + " not found: the id is unknown, the timeline has expired, or the message belongs to"
+            + " another account");
+  }
+
+  private static ApiException lacks(Account account, AccessRight right) {
+    return forbidden(
+        "account "
+            + account.name()
+            + " does not have the right "
+            + right.name().toLowerCase(Locale.ROOT)
+            + ", which messages of other owners require");
+  }
+
+  private static ApiException forbidden(String message) {
+    return new ApiException(HttpStatus.FORBIDDEN, "Forbidden", message);
+  }
+}

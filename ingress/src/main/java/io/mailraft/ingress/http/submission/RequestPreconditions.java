@@ -1,0 +1,85 @@
+package io.mailraft.ingress.http.submission;
+
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.queue.model.QueueException;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Checks of submission requests before their body is read. */
+public final class RequestPreconditions {
+  private RequestPreconditions() {}
+
+  /**
+   * Checks the headers that describe the body.
+   *
+   * @param accepted returns whether the media type is accepted
+   * @param hint required header, for the error message
+   * @throws ApiException if the media type is wrong or the body is compressed
+   * @throws JsonInputException if the body is too large
+   */
+  public static void check(
+      HttpCall exchange, HttpSubmissionContext context, Predicate<MediaType> accepted, String hint)
+      throws IOException {
+    if (exchange.contentType().filter(accepted).isEmpty()) {
+      throw new ApiException(
+          HttpStatus.UNSUPPORTED_MEDIA_TYPE,
+          "UnsupportedMediaType",
+          "the request requires " + hint);
+    }
+    if (exchange
+        .header("Content-Encoding")
+        .filter(coding -> !coding.equals("identity"))
+        .isPresent()) {
+      throw new ApiException(
+          HttpStatus.UNSUPPORTED_MEDIA_TYPE,
+          "UnsupportedMediaType",
+          "the body must not be compressed");
+    }
+    long length = exchange.contentLength().orElse(0);
+    if (length > context.maxMessageBytes()) {
+      throw new JsonInputException(
+          Fault.TOO_LARGE,
+          "the body has " + length + " bytes; the limit is " + context.maxMessageBytes());
+    }
+  }
+
+  /**
+   * Returns the client that submits mail with a request.
+   *
+   * @throws QueueException if the account of the client is suspended
+   * @throws JsonInputException if a header field that describes the client is invalid
+   */
+  public static ApiClient sender(HttpCall exchange, HttpSubmissionContext context)
+      throws IOException, QueueException {
+    ApiClient client =
+        ApiClient.of(exchange, context.trusted()).withRights(context.rights(exchange));
+    return RefusalLog.logged(
+        context,
+        client,
+        Optional.empty(),
+        () -> {
+          context.context().checkAccount(client.clientInfo());
+          return client;
+        });
+  }
+
+  /**
+   * Checks the headers of a request whose body is JSON.
+   *
+   * @throws ApiException if the media type is wrong or the body is compressed
+   * @throws JsonInputException if the body is too large
+   */
+  public static void json(HttpCall exchange, HttpSubmissionContext context) throws IOException {
+    check(
+        exchange,
+        context,
+        type -> type.is(MediaType.JSON) || type.subtype().endsWith("+json"),
+        "Content-Type: application/json");
+  }
+}

@@ -1,0 +1,323 @@
+package io.mailraft.ingress.http.submission;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.submission.AcceptedMessage;
+import io.mailraft.ingress.submission.ClientEnvelope;
+import io.mailraft.ingress.submission.ClientInfo;
+import io.mailraft.ingress.submission.IncomingMessage;
+import io.mailraft.ingress.submission.InvalidContentException;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.address.Mailbox;
+import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.smtp.DsnOptions;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.policy.hook.HookException;
+import io.mailraft.policy.hook.RecipientAddress;
+import io.mailraft.queue.model.QueueException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Submission of one message by an HTTP request. The caller writes the content, then commits the
+ * message with its envelope. Closing without a commit discards the message. Lines may end in LF.
+ */
+public final class StreamedSubmission implements AutoCloseable {
+  private static final Duration HOOK_RETRY = Duration.ofSeconds(5);
+  private static final int BLOCK_BYTES = 16 << 10;
+
+  /**
+   * Heap for each byte of the header section: the copy, which can occupy two bytes, its text and
+   * its parsed fields.
+   */
+  private static final int HEAP_PER_BYTE = 5;
+
+  private final HttpSubmissionContext context;
+  private final ApiClient client;
+  private final LineEndNormalizer lines;
+  private final IncomingMessage message;
+  private final ByteArrayOutputStream headerCopy = new ByteArrayOutputStream();
+  private final boolean keepsHeaders;
+  private final HeapReservation heap;
+
+  /**
+   * @param keepsHeaders whether the caller needs {@link #headerLines}
+   * @param heap heap reservation for the header section and its copy
+   */
+  public StreamedSubmission(
+      HttpSubmissionContext context,
+      ApiClient client,
+      SubmissionOptions options,
+      boolean keepsHeaders,
+      HeapReservation heap) {
+    this.context = context;
+    this.client = client;
+    this.heap = heap;
+    this.keepsHeaders = keepsHeaders;
+    this.lines = new LineEndNormalizer(context.limits().maxLineBytes(), this::content);
+    // The sender may be known only after the header section, so the envelope follows with the
+    // commit.
+    this.message =
+        new IncomingMessage(context.context(), context.limits().hostname(), options, heap);
+  }
+
+  /** Writes the next bytes of the message. */
+  private void write(byte[] block, int offset, int count) throws IOException {
+    lines.write(block, offset, count);
+  }
+
+  /**
+   * Copies a complete message from a stream.
+   *
+   * @throws QueueException if the queue rejects the message
+   * @throws IOException if reading fails or the message is invalid
+   */
+  public void copy(InputStream in) throws IOException, QueueException {
+    byte[] block = new byte[BLOCK_BYTES];
+    try {
+      for (int count = in.read(block); count >= 0; count = in.read(block)) {
+        write(block, 0, count);
+      }
+    } catch (QueueIOException e) {
+      throw e.rejection();
+    }
+  }
+
+  /** Writer of a message. */
+  @FunctionalInterface
+  public interface Writer {
+    /** Writes the complete message. */
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /**
+   * Receives a complete message from a writer.
+   *
+   * @throws QueueException if the queue rejects the message
+   * @throws IOException if the writer fails or the message is invalid
+   */
+  public void copy(Writer writer) throws IOException, QueueException {
+    BlockOutput out = new BlockOutput(this::write);
+    try {
+      writer.writeTo(out);
+      out.flush();
+    } catch (QueueIOException e) {
+      throw e.rejection();
+    }
+  }
+
+  /** Receives content with normalized line ends. */
+  private void content(byte[] block, int offset, int count) throws IOException {
+    try {
+      int header = message.write(block, offset, count);
+      if (keepsHeaders) {
+        JsonInputException.take(heap, (long) HEAP_PER_BYTE * header, () -> "the header section");
+        headerCopy.write(block, offset, header);
+      }
+    } catch (InvalidContentException e) {
+      throw rejected(e);
+    } catch (HookException e) {
+      throw refused(e);
+    } catch (QueueException e) {
+      throw new QueueIOException(e);
+    }
+  }
+
+  private JsonInputException rejected(InvalidContentException e) {
+    return switch (e.fault()) {
+      case TOO_LARGE ->
+          new JsonInputException(
+              Fault.TOO_LARGE,
+              "the message is larger than the limit of " + context.maxMessageBytes() + " bytes",
+              e);
+      case HEADER_TOO_LARGE ->
+          new JsonInputException(
+              Fault.TOO_LARGE,
+              "the header section is larger than the limit of "
+                  + context.limits().maxHeaderBytes()
+                  + " bytes",
+              e);
+      case TOO_MANY_FIELDS, FIELD_TOO_LONG ->
+          new JsonInputException(Fault.TOO_LARGE, String.valueOf(e.getMessage()), e);
+      case MAIL_LOOP ->
+          new JsonInputException(
+              Fault.MAIL_LOOP,
+              "mail loop: the message has more than "
+                  + context.limits().maxReceivedHeaders()
+                  + " Received headers",
+              e);
+      case SEVERAL_FROM_FIELDS, INVALID_TAGS ->
+          new JsonInputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
+    };
+  }
+
+  /** Returns whether no content was written. */
+  public boolean isEmpty() {
+    return message.bytes() == 0;
+  }
+
+  /**
+   * Returns the header section as received, including Bcc. The section is complete only after
+   * {@link #end}.
+   */
+  public HeaderList headerLines() {
+    return HeaderList.parse(headerCopy.toByteArray(), headerCopy.size());
+  }
+
+  /**
+   * Ends the content.
+   *
+   * @throws QueueException if the queue rejects the message
+   * @throws JsonInputException if the content is incomplete or invalid
+   */
+  public void end() throws IOException, QueueException {
+    try {
+      lines.end();
+      message.end();
+    } catch (InvalidContentException e) {
+      throw rejected(e);
+    } catch (HookException e) {
+      throw refused(e);
+    } catch (QueueIOException e) {
+      throw e.rejection();
+    }
+  }
+
+  /**
+   * Submits the message. Returns after a majority of nodes has it on disk (I1).
+   *
+   * @param dsn options for delivery status notifications about all recipients
+   * @throws QueueException if the queue rejected the message, or if the result is unknown
+   * @throws JsonInputException if there are too many recipients
+   * @throws ApiException if a hook rejects the message or cannot be called
+   */
+  public AcceptedMessage commit(MailEnvelope mail, DsnOptions dsn)
+      throws IOException, QueueException {
+    check(mail, dsn, context);
+    ClientInfo clientInfo = client.clientInfo();
+    try {
+      HookDecision decision = decision(clientInfo, mail);
+      ClientEnvelope envelope =
+          new ClientEnvelope(
+              mail.sender(),
+              recipients(clientInfo, mail, dsn),
+              lines.eightBit(),
+              mail.smtpUtf8(),
+              dsn.returned(),
+              dsn.envelopeId());
+      AcceptedMessage accepted = message.submit(clientInfo, envelope, decision);
+      context.metrics().accepted(accepted);
+      return accepted;
+    } catch (InvalidContentException e) {
+      throw rejected(e);
+    } catch (HookException e) {
+      throw refused(e);
+    }
+  }
+
+  private static ApiException refused(HookException e) {
+    return e.isTemporary()
+        ? new ApiException(
+            HttpStatus.SERVICE_UNAVAILABLE, "TryLater", e.text(), Optional.of(HOOK_RETRY))
+        : new ApiException(HttpStatus.FORBIDDEN, "Refused", e.text());
+  }
+
+  /**
+   * Checks the number and total length of the recipients.
+   *
+   * @param dsn options that are stored with each recipient
+   * @throws JsonInputException if a limit is exceeded
+   */
+  public static void check(MailEnvelope mail, DsnOptions dsn, HttpSubmissionContext context)
+      throws JsonInputException {
+    if (mail.recipients().size() > context.maxRecipients()) {
+      throw new JsonInputException(
+          Fault.TOO_MANY_RECIPIENTS,
+          "the message has "
+              + mail.recipients().size()
+              + " recipients; the limit is "
+              + context.maxRecipients());
+    }
+    long bytes =
+        mail.recipients().stream()
+            .mapToLong(
+                mailbox ->
+                    new RecipientAddress(
+                            mailbox.address(),
+                            mailbox.domain(),
+                            dsn.conditions(),
+                            dsn.originalRecipient())
+                        .bytes())
+            .sum();
+    if (bytes > RecipientAddress.TOGETHER_BYTES_MAX) {
+      throw new JsonInputException(
+          Fault.TOO_MANY_RECIPIENTS,
+          "the recipient addresses have "
+              + bytes
+              + " bytes together; the limit is "
+              + RecipientAddress.TOGETHER_BYTES_MAX
+              + "; send several messages");
+    }
+  }
+
+  private HookDecision decision(ClientInfo clientInfo, MailEnvelope mail) throws HookException {
+    HookDecision decision =
+        context.hook().isPresent()
+            ? context.hook().get().call(clientInfo.request(mail.sender())).checked(mail.smtpUtf8())
+            : HookDecision.NONE;
+    try (HookChain hooks = context.context().hooks()) {
+      return hooks.hasSenderHooks()
+          ? hooks.sender(
+              clientInfo.forHooks(context.context().listener()),
+              decision.sender().orElse(mail.sender()),
+              decision)
+          : decision;
+    }
+  }
+
+  /**
+   * Returns the recipients with the decisions of hooks.
+   *
+   * @throws HookException if a hook refuses a recipient, because HTTP has one result for all
+   */
+  private List<RecipientAddress> recipients(
+      ClientInfo clientInfo, MailEnvelope mail, DsnOptions dsn) throws HookException {
+    List<RecipientAddress> recipients = new ArrayList<>(mail.recipients().size());
+    try (HookChain hooks = context.context().hooks()) {
+      for (Mailbox mailbox : mail.recipients()) {
+        HookDecision decision =
+            hooks.hasRecipientHooks()
+                ? hooks.recipient(
+                    clientInfo.forHooks(context.context().listener()),
+                    mail.sender(),
+                    mailbox.address())
+                : HookDecision.NONE;
+        recipients.add(
+            new RecipientAddress(
+                mailbox.address(),
+                mailbox.domain(),
+                dsn.conditions(),
+                dsn.originalRecipient(),
+                decision));
+      }
+    }
+    return recipients;
+  }
+
+  /** Discards the message, unless it was committed. */
+  @Override
+  public void close() {
+    message.close();
+  }
+}

@@ -1,0 +1,52 @@
+package io.mailraft.ingress.http.submission;
+
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.HttpService;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.ErrorFormat;
+import io.mailraft.mail.spool.Spool;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Resources that the API calls of a listener share.
+ *
+ * @param calls runs the requests
+ * @param context dependencies and limits of submissions
+ * @param spools files for data that is too large for memory
+ * @param open whether the node accepts requests yet
+ * @param access access to the queue, with the rights of each client
+ */
+public record SubmissionEndpoints(
+    BlockingCalls calls,
+    HttpSubmissionContext context,
+    Spool spools,
+    BooleanSupplier open,
+    QueueAccess access) {
+  private static final Duration START_WAIT = Duration.ofSeconds(1);
+
+  /**
+   * Returns a service that runs a call. Until the node has joined its cluster and loaded its zones,
+   * the service responds with 503.
+   *
+   * @param right right that a client needs for the call
+   */
+  public HttpService service(AccessRight right, BlockingCalls.Call call, ErrorFormat errors) {
+    return calls.service(
+        exchange -> {
+          if (!open.getAsBoolean()) {
+            throw new ApiException(
+                HttpStatus.SERVICE_UNAVAILABLE,
+                "Starting",
+                "this node is starting; try again later",
+                Optional.of(START_WAIT));
+          }
+          access.check(exchange, right);
+          call.serve(exchange);
+        },
+        errors);
+  }
+}

@@ -1,0 +1,162 @@
+package io.mailraft.ingress.http.submission;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.suppression.SuppressionCsvWriter;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.policy.suppression.SuppressionList;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.security.account.Account;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Access of HTTP clients to the suppression list. An account can read and change its own entries,
+ * and with the right {@code operate} all entries. A client without an account can access the
+ * entries for all mail, unless the settings of the node have accounts. So the first account of the
+ * cluster does not lock it out.
+ */
+public final class SuppressionAccess {
+  private final SuppressionList list;
+  private final CursorCipher cursors;
+  private final boolean configured;
+  private final BooleanSupplier accounts;
+  private final Audit audit;
+
+  /** Receiver of entries for the audit log. */
+  @FunctionalInterface
+  public interface Audit {
+    /** Adds a change by an account from a client address. */
+    void add(String account, String address, String action, String target);
+  }
+
+  /**
+   * @param configured whether the settings of the node have accounts
+   * @param accounts returns whether there are accounts, also in the cluster
+   */
+  public SuppressionAccess(
+      SuppressionList list,
+      CursorCipher cursors,
+      boolean configured,
+      BooleanSupplier accounts,
+      Audit audit) {
+    this.audit = audit;
+    this.configured = configured;
+    this.list = list;
+    this.cursors = cursors;
+    this.accounts = accounts;
+  }
+
+  /** Returns the list. Callers must restrict accounts with the other methods. */
+  public SuppressionList list() {
+    return list;
+  }
+
+  /** Adds entries that the client may write. */
+  public SuppressionList.Changed add(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "add suppressions", entries);
+    return list.add(entries);
+  }
+
+  /** Removes entries that the client may write. */
+  public SuppressionList.Changed remove(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "remove suppressions", entries);
+    return list.remove(entries);
+  }
+
+  /** Audits changes for the mail of others beforehand, because a failed call can change a part. */
+  private void audit(HttpCall exchange, String action, List<Suppression> entries) {
+    if (exchange.account().isEmpty()) {
+      return;
+    }
+    String own = exchange.account().orElseThrow().name();
+    List<Suppression> foreign =
+        entries.stream().filter(entry -> !entry.getAccount().equals(own)).toList();
+    if (!foreign.isEmpty()) {
+      String more = foreign.size() > 1 ? " and " + (foreign.size() - 1) + " more" : "";
+      audit.add(
+          own, exchange.client().getHostAddress(), action, foreign.getFirst().getAddress() + more);
+    }
+  }
+
+  /** Returns the encryption of cursors. */
+  public CursorCipher cursors() {
+    return cursors;
+  }
+
+  /**
+   * Returns the account whose entries a client reads; empty for all entries.
+   *
+   * @param requested account of the request; {@code *} for entries that apply to all mail
+   * @throws ApiException if the client may not read these entries
+   */
+  public Optional<String> readable(HttpCall exchange, Optional<String> requested)
+      throws ApiException {
+    return requested.isEmpty() && isOperator(exchange)
+        ? Optional.empty()
+        : Optional.of(writable(exchange, requested));
+  }
+
+  /**
+   * Returns the account of an entry that a client changes; by default its own, and {@link
+   * SuppressionList#ALL_ACCOUNTS} without an account.
+   *
+   * @param requested account of the request; {@code *} for an entry that applies to all mail
+   * @throws ApiException if the client may not change this entry
+   */
+  public String writable(HttpCall exchange, Optional<String> requested) throws ApiException {
+    String own = exchange.account().map(Account::name).orElse(SuppressionList.ALL_ACCOUNTS);
+    String account =
+        requested
+            .map(
+                name ->
+                    name.equals(SuppressionCsvWriter.ALL_ACCOUNTS)
+                        ? SuppressionList.ALL_ACCOUNTS
+                        : name)
+            .orElse(own);
+    if (!isWritable(exchange, account)) {
+      throw new ApiException(
+          HttpStatus.FORBIDDEN,
+          "Forbidden",
+          exchange.account().isEmpty()
+              ? "the suppression list concerns the mail of accounts; authenticate as one"
+              : "account "
+                  + own
+                  + " does not have the right operate, which entries for other accounts or for all"
+                  + " mail require");
+    }
+    return account;
+  }
+
+  /**
+   * Returns the client for the source of an entry.
+   *
+   * @param trusted whether the listener trusts all of its clients
+   */
+  public static String source(HttpCall exchange, boolean trusted) throws JsonInputException {
+    String source = "API client " + ApiClient.of(exchange, trusted).describe();
+    return source.substring(0, Math.min(source.length(), SuppressionList.TEXT_CHARS_MAX));
+  }
+
+  /** Returns whether a client may change the entries of an account. */
+  public boolean isWritable(HttpCall exchange, String account) {
+    return isOperator(exchange)
+        || exchange
+            .account()
+            .map(own -> own.name().equals(account))
+            .orElse(!configured && account.equals(SuppressionList.ALL_ACCOUNTS));
+  }
+
+  private boolean isOperator(HttpCall exchange) {
+    return exchange
+        .account()
+        .map(account -> account.rights().contains(AccessRight.OPERATE))
+        .orElse(!configured && !accounts.getAsBoolean());
+  }
+}

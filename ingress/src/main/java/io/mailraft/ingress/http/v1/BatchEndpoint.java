@@ -1,0 +1,298 @@
+package io.mailraft.ingress.http.v1;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.ErrorMapper;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.ingress.json.JsonTree;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.queue.model.QueueException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/**
+ * POST /v1/messages/batch: many messages in one request, each with its own result.
+ *
+ * <p>The request, the merged messages and the results are spooled to files. Only the template and
+ * the messages that are being submitted are in memory, within a limit for all batches together. A
+ * few messages are submitted at a time, so that they share log entries. Each message is submitted
+ * independently of the others.
+ */
+public final class BatchEndpoint implements BlockingCalls.Call {
+  static final String DATA = "data";
+  static final int MESSAGES_MAX = 1_000;
+  static final int BODY_BYTES_MAX = 16 << 20;
+
+  private static final int BLOCK_BYTES = 16 << 10;
+  private static final int STRING_CHARS_MAX = 1 << 20;
+  private static final HeapBudget UNLIMITED = new HeapBudget(Long.MAX_VALUE);
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+  private final MessageSubmitter submitter;
+  private final Format format;
+  private final BatchMemoryLimiter memoryLimit;
+
+  /** Format of the responses. */
+  public interface Format {
+    /**
+     * Returns whether no message may be sent if one is invalid.
+     *
+     * @throws JsonInputException if the batch is too large
+     */
+    boolean allOrNone(HttpCall exchange, int messages) throws IOException;
+
+    /**
+     * Returns the response to a batch.
+     *
+     * @param spool file that the response can use
+     */
+    BatchResponse response(SpoolFile spool, int messages);
+  }
+
+  /** Format of {@code POST /v1/messages/batch}. */
+  static final Format V1 =
+      new Format() {
+        @Override
+        public boolean allOrNone(HttpCall exchange, int messages) {
+          return false;
+        }
+
+        @Override
+        public BatchResponse response(SpoolFile spool, int messages) {
+          return new BatchResults(spool, messages);
+        }
+      };
+
+  /**
+   * @param memoryLimitBytes memory limit of all batches of this endpoint together
+   */
+  public BatchEndpoint(
+      HttpSubmissionContext context,
+      Spool spools,
+      MessageSubmitter submitter,
+      Format format,
+      long memoryLimitBytes) {
+    this.context = context;
+    this.spools = spools;
+    this.submitter = submitter;
+    this.format = format;
+    this.memoryLimit = new BatchMemoryLimiter(memoryLimitBytes);
+  }
+
+  /** Data that all messages of a batch share. */
+  private record Batch(
+      SpoolFile text,
+      Optional<JsonTree.Fields> template,
+      int templateBytes,
+      ApiClient client,
+      Optional<IdempotencyKeyHeader> idempotencyKey,
+      BatchResponse results) {}
+
+  @Override
+  public void serve(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters.of(exchange);
+    RequestPreconditions.json(exchange, context);
+    ApiClient client = RequestPreconditions.sender(exchange, context);
+    Optional<IdempotencyKeyHeader> idempotencyKey = IdempotencyKeyHeader.of(exchange, client);
+    if (exchange.contentLength().orElse(0) > BODY_BYTES_MAX) {
+      throw tooLarge();
+    }
+    try (SpoolFile text = spools.begin();
+        SpoolFile resultSpool = spools.begin()) {
+      spoolBody(exchange.body(), text);
+      BatchReader.Parts parts = BatchReader.read(text.read(0, text.size()));
+      if (format.allOrNone(exchange, parts.messages().size())) {
+        checkAll(parts.messages(), text, client);
+      }
+      BatchResponse results = format.response(resultSpool, parts.messages().size());
+      int templateBytes = parts.template().map(BatchReader.Range::length).orElse(0);
+      Optional<HeapReservation> memory =
+          memoryLimit.tryAcquireTemplate(exchange.clientName(), templateBytes);
+      if (memory.isEmpty()) {
+        throw new ApiException(
+            HttpStatus.SERVICE_UNAVAILABLE,
+            "Busy",
+            "the memory for batches is in use; try again later",
+            Optional.of(RETRY_AFTER));
+      }
+      try {
+        Optional<JsonTree.Fields> template = Optional.empty();
+        if (parts.template().isPresent()) {
+          template = Optional.of(tree(text, parts.template().get()));
+        }
+        submitAll(
+            exchange,
+            parts.messages(),
+            new Batch(text, template, templateBytes, client, idempotencyKey, results));
+      } finally {
+        memory.get().close();
+      }
+      results.send(exchange);
+    }
+  }
+
+  private void checkAll(List<BatchReader.Item> items, SpoolFile text, ApiClient client)
+      throws IOException {
+    for (BatchReader.Item item : items) {
+      try {
+        memoryLimit.acquireMessage(item.range().length());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted while checking a batch", e);
+      }
+      try (HeapReservation heap = heap()) {
+        submitter.check(open(text, item.range()), client, heap);
+      } finally {
+        memoryLimit.releaseMessage(item.range().length());
+      }
+    }
+  }
+
+  private static JsonInputException tooLarge() {
+    return new JsonInputException(
+        JsonInputException.Fault.TOO_LARGE,
+        "the batch is larger than " + BODY_BYTES_MAX + " bytes; split it");
+  }
+
+  private static void spoolBody(InputStream in, SpoolFile text) throws IOException {
+    byte[] block = new byte[BLOCK_BYTES];
+    for (int count = in.read(block); count >= 0; count = in.read(block)) {
+      if (text.size() + count > BODY_BYTES_MAX) {
+        throw tooLarge();
+      }
+      text.write(block, 0, count);
+    }
+  }
+
+  /**
+   * Submits all messages. Returns after each has its result. Starts no further message if the
+   * client has left, because a template lets a small request cause a long time of work.
+   */
+  private void submitAll(HttpCall exchange, List<BatchReader.Item> items, Batch batch)
+      throws IOException {
+    List<Future<?>> running = new ArrayList<>();
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("batch-", 0).factory())) {
+      for (int i = 0; i < items.size(); i++) {
+        exchange.checkClientWaits();
+        int index = i;
+        BatchReader.Item item = items.get(index);
+        int bytes = item.range().length() + batch.templateBytes();
+        // Before the thread starts, because a waiting thread for each message would fill the heap.
+        memoryLimit.acquireMessage(bytes);
+        running.add(
+            threads.submit(
+                () -> {
+                  try {
+                    submit(item, index, batch);
+                  } finally {
+                    memoryLimit.releaseMessage(bytes);
+                  }
+                  return index;
+                }));
+      }
+      for (Future<?> future : running) {
+        future.get();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while processing a batch", e);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof IOException failure) {
+        throw new IOException("cannot write the results of a batch", failure);
+      }
+      throw new IllegalStateException("submission of a batch message failed", e);
+    }
+  }
+
+  /** Submits a message and records its result. A failure does not affect other messages. */
+  private void submit(BatchReader.Item item, int index, Batch batch) throws IOException {
+    MessageSubmitter.Submitted submitted;
+    try {
+      submitted = submitItem(item, index, batch);
+    } catch (IOException | QueueException | RuntimeException e) {
+      batch.results().refused(index, ErrorMapper.of(e, describe(index)));
+      return;
+    } catch (Error e) {
+      batch.results().refused(index, ErrorMapper.of(new IllegalStateException(e), describe(index)));
+      return;
+    }
+    batch.results().accepted(index, submitted);
+  }
+
+  private static String describe(int index) {
+    return "message " + index + " of a batch";
+  }
+
+  private MessageSubmitter.Submitted submitItem(BatchReader.Item item, int index, Batch batch)
+      throws IOException, QueueException {
+    Optional<IdempotencyKeyHeader> itemKey = batch.idempotencyKey().map(key -> key.item(index));
+    if (batch.template().isEmpty() && !item.hasData()) {
+      try (HeapReservation heap = heap()) {
+        return submitter.submit(open(batch.text(), item.range()), batch.client(), itemKey, heap);
+      }
+    }
+    JsonTree.Fields fields = tree(batch.text(), item.range());
+    try (HeapReservation heap = heap();
+        SpoolFile merged = spools.begin()) {
+      try (OutputStream out = merged.output()) {
+        JsonTree.Fields template = batch.template().orElseGet(() -> new JsonTree.Fields(Map.of()));
+        ComputePool.SHARED.run(
+            "template",
+            () -> {
+              TemplateMerger.merge(template, fields, out);
+              return merged;
+            });
+      }
+      return submitter.submit(merged.read(0, merged.size()), batch.client(), itemKey, heap);
+    }
+  }
+
+  /**
+   * Returns an unlimited reservation, because {@link BatchMemoryLimiter} already accounts for the
+   * memory.
+   */
+  private static HeapReservation heap() {
+    return UNLIMITED.share("batches");
+  }
+
+  private static InputStream open(SpoolFile text, BatchReader.Range part) {
+    return text.read(part.offset(), part.length());
+  }
+
+  private JsonTree.Fields tree(SpoolFile text, BatchReader.Range part) throws IOException {
+    try (HeapReservation heap = heap();
+        SpoolFile spool = spools.begin();
+        JsonReader reader = new JsonReader(open(text, part), spool, heap, BODY_BYTES_MAX)) {
+      reader.next();
+      JsonTree tree = JsonTree.read(reader, STRING_CHARS_MAX);
+      reader.end();
+      if (tree instanceof JsonTree.Fields fields) {
+        return fields;
+      }
+      throw reader.invalid("must be an object");
+    }
+  }
+}

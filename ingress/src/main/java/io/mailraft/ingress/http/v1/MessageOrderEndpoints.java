@@ -1,0 +1,247 @@
+package io.mailraft.ingress.http.v1;
+
+import com.fasterxml.jackson.core.JsonToken;
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.LongReads;
+import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.mail.spool.Turn;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.DeliveryOrders.Action;
+import io.mailraft.queue.operation.DeliveryOrders.Changed;
+import io.mailraft.queue.operation.DeliveryOrders.Result;
+import io.mailraft.queue.query.QueueBrowser;
+import io.mailraft.queue.shard.ShardReader;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Calls that change all deliveries of an accepted message: DELETE /v1/messages/{id} cancels them,
+ * PATCH changes the time of the first attempt, and POST /v1/messages/{id}/retry attempts them now.
+ *
+ * <p>An attempt that has started is always completed, because the remote host may already have the
+ * message. A call that changes no delivery gets 409 with the reason.
+ */
+public final class MessageOrderEndpoints {
+  private static final int BODY_BYTES_MAX = 4 << 10;
+
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+  private final QueueAccess access;
+
+  MessageOrderEndpoints(HttpSubmissionContext context, Spool spools, QueueAccess access) {
+    this.context = context;
+    this.spools = spools;
+    this.access = access;
+  }
+
+  void cancel(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters.of(exchange);
+    MessageId id = find(exchange);
+    Tally tally = new Tally(EnumSet.of(Result.DONE));
+    access
+        .orders(exchange)
+        .order(Action.CANCEL, id, 0, "cancelled by " + client(exchange), tally::add);
+    respond(exchange, id, tally, "cancelled", Optional.empty());
+  }
+
+  void reschedule(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters.of(exchange);
+    RequestPreconditions.json(exchange, context);
+    MessageId id = find(exchange);
+    Instant sendAt = sendAt(exchange);
+    Tally tally = new Tally(EnumSet.of(Result.DONE));
+    access
+        .orders(exchange)
+        .reschedule(id, sendAt, "rescheduled by " + client(exchange), tally::add);
+    respond(exchange, id, tally, "rescheduled", Optional.of(sendAt));
+  }
+
+  void retry(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters.of(exchange);
+    MessageId id = find(exchange);
+    if (!access.canRelease(exchange) && hasHeld(exchange, id)) {
+      throw held();
+    }
+    // A delivery that is being sent already needs no change.
+    Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
+    access
+        .orders(exchange)
+        .order(Action.SEND_NOW, id, 0, "sent now by " + client(exchange), tally::add);
+    respond(exchange, id, tally, "retried", Optional.empty());
+  }
+
+  /** Summary of the results of an order. The results themselves can be too many for the heap. */
+  private static final class Tally {
+    private final Set<Result> successful;
+    private final Turn turn = new Turn();
+    private long changed;
+    private long unchanged;
+    private boolean anyClaimed;
+    private boolean anyHeld;
+    private boolean anyOpen;
+
+    /**
+     * @param successful results that count as a change
+     */
+    Tally(Set<Result> successful) {
+      this.successful = successful;
+    }
+
+    void add(Changed delivery) {
+      // An order that changes nothing never waits for the log.
+      turn.spend(delivery.row().delivery().getSerializedSize());
+      if (successful.contains(delivery.result())) {
+        changed++;
+      } else {
+        unchanged++;
+      }
+      anyClaimed |= delivery.result() == Result.CLAIMED;
+      anyHeld |= isHeld(delivery.row());
+      anyOpen |= ShardReader.isOpen(delivery.row().delivery());
+    }
+  }
+
+  private String client(HttpCall exchange) throws JsonInputException {
+    return ApiClient.of(exchange, context.trusted()).describe();
+  }
+
+  private MessageId find(HttpCall exchange) throws ApiException {
+    String text = exchange.path("id");
+    Optional<MessageId> id = parse(text);
+    if (id.isEmpty() || !access.canChange(exchange, id.get())) {
+      throw QueueAccess.notFound(text);
+    }
+    return id.get();
+  }
+
+  /** Parses the id in a path; empty if it is invalid. */
+  public static Optional<MessageId> parse(String text) {
+    try {
+      return Optional.of(MessageId.parse(text));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Reads the new time of the first attempt. A time in the past means now. */
+  private Instant sendAt(HttpCall exchange) throws IOException {
+    Instant now = context.clock().instant();
+    Optional<Instant> sendAt = Optional.empty();
+    try (HeapReservation heap = context.heap().share(exchange.clientName());
+        SpoolFile spool = spools.begin();
+        JsonReader reader = new JsonReader(exchange.body(), spool, heap, BODY_BYTES_MAX)) {
+      if (reader.next() != JsonToken.START_OBJECT) {
+        throw new JsonInputException(
+            JsonInputException.Fault.INVALID_CONTENT,
+            "the body must be an object such as {\"sendAt\": \"2026-01-31T08:00:00Z\"}");
+      }
+      while (reader.next() != JsonToken.END_OBJECT) {
+        String field = reader.name();
+        reader.next();
+        if (!field.equals("sendAt")) {
+          throw reader.invalid("cannot be changed; only sendAt can");
+        }
+        sendAt = Optional.of(SendAt.read(reader, now));
+      }
+      reader.end();
+    }
+    Instant given =
+        sendAt.orElseThrow(
+            () -> JsonInputException.field("sendAt", "is missing; example: 2026-01-31T08:00:00Z"));
+    return given.isBefore(now) ? now : given;
+  }
+
+  private boolean hasHeld(HttpCall exchange, MessageId id) throws ApiException {
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      return hasHeld(access.operable(exchange, read), id);
+    }
+  }
+
+  private static boolean hasHeld(QueueBrowser browser, MessageId id) {
+    int next = 1;
+    while (next > 0) {
+      List<ListedDelivery> page = browser.deliveries(id, next, QueueBrowser.PAGE_MAX);
+      if (page.stream().anyMatch(MessageOrderEndpoints::isHeld)) {
+        return true;
+      }
+      next = page.size() < QueueBrowser.PAGE_MAX ? 0 : page.getLast().seq() + 1;
+    }
+    return false;
+  }
+
+  private static boolean isHeld(ListedDelivery row) {
+    return row.delivery().getState() == DeliveryState.HELD;
+  }
+
+  /**
+   * Sends the response.
+   *
+   * @param verb what the call does, for the error message
+   * @throws ApiException if no delivery was changed
+   */
+  private static void respond(
+      HttpCall exchange, MessageId id, Tally tally, String verb, Optional<Instant> sendAt)
+      throws IOException {
+    if (tally.changed == 0) {
+      throw conflict(tally, verb);
+    }
+    exchange.json(
+        HttpStatus.OK,
+        json -> {
+          json.writeStartObject();
+          json.writeStringField("id", id.toString());
+          json.writeNumberField("changed", tally.changed);
+          json.writeNumberField("unchanged", tally.unchanged);
+          if (sendAt.isPresent()) {
+            json.writeStringField("sendAt", sendAt.get().toString());
+          }
+          json.writeEndObject();
+        });
+  }
+
+  private static ApiException conflict(Tally tally, String verb) {
+    if (tally.anyClaimed) {
+      return new ApiException(
+          HttpStatus.CONFLICT, "Claimed", "the message is being sent and cannot be " + verb);
+    }
+    if (tally.anyHeld) {
+      return held();
+    }
+    if (tally.anyOpen) {
+      return new ApiException(
+          HttpStatus.CONFLICT,
+          "Attempted",
+          "the message has been attempted and cannot be "
+              + verb
+              + "; POST to its path with /retry sends it now, DELETE cancels it");
+    }
+    return new ApiException(
+        HttpStatus.CONFLICT,
+        "Ended",
+        "all deliveries of the message have ended; GET of its path returns their states");
+  }
+
+  private static ApiException held() {
+    return new ApiException(
+        HttpStatus.CONFLICT,
+        "Held",
+        "an operator holds the message; an account with the right operate can release it");
+  }
+}

@@ -1,0 +1,103 @@
+package io.mailraft.ingress.http.v1;
+
+import io.mailraft.ingress.compose.MessageDraft;
+import io.mailraft.ingress.compose.MessageDraftReader;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.ingress.json.RequestFingerprint;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.RequestKey;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Submitter of messages in a JSON format, including their submission options. */
+public final class MessageSubmitter {
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+  private final Format format;
+
+  /** Format of a message. */
+  @FunctionalInterface
+  public interface Format {
+    /** Returns a reader for the fields of one message that Nodemailer does not have. */
+    OptionsReader options(JsonReader reader, ApiClient client);
+  }
+
+  public MessageSubmitter(HttpSubmissionContext context, Spool spools, Format format) {
+    this.context = context;
+    this.spools = spools;
+    this.format = format;
+  }
+
+  /** Creates a submitter of messages in the format of {@code POST /v1/messages}. */
+  static MessageSubmitter v1(
+      HttpSubmissionContext context, Spool spools, Supplier<Set<String>> zones) {
+    return new MessageSubmitter(
+        context,
+        spools,
+        (reader, client) -> new SubmissionOptionsReader(reader, context, client.trusted(), zones));
+  }
+
+  /**
+   * Message that was committed to the queue.
+   *
+   * @param sendAt requested time of delivery, if one was given
+   */
+  public record Submitted(JsonMessageSubmitter.Submitted submission, Optional<Instant> sendAt) {}
+
+  /**
+   * Submits a message. Returns after a majority of nodes has the message on disk (I1).
+   *
+   * @param body JSON document
+   * @param idempotencyKey key of the request, if it has one
+   * @param heap heap reservation for the parsed document
+   */
+  public Submitted submit(
+      InputStream body,
+      ApiClient client,
+      Optional<IdempotencyKeyHeader> idempotencyKey,
+      HeapReservation heap)
+      throws IOException, QueueException {
+    try (SpoolFile spool = spools.begin();
+        JsonReader reader = new JsonReader(body, spool, heap, context.maxMessageBytes())) {
+      Optional<RequestFingerprint> fingerprint = idempotencyKey.map(_ -> reader.fingerprint());
+      OptionsReader optionsReader = format.options(reader, client);
+      MessageDraft draft =
+          MessageDraftReader.read(
+              reader, AddressLimit.of(context.maxRecipients(), heap), optionsReader);
+      Optional<RequestKey> key =
+          idempotencyKey.flatMap(header -> fingerprint.map(hash -> header.with(hash.value())));
+      JsonMessageSubmitter.Submitted submission =
+          JsonMessageSubmitter.submit(draft, context, client, optionsReader.options(key), heap);
+      return new Submitted(submission, optionsReader.sendAtGiven());
+    }
+  }
+
+  /**
+   * Checks a message as far as possible without its submission.
+   *
+   * @throws IOException if the message is invalid
+   */
+  void check(InputStream body, ApiClient client, HeapReservation heap) throws IOException {
+    try (SpoolFile spool = spools.begin();
+        JsonReader reader = new JsonReader(body, spool, heap, context.maxMessageBytes())) {
+      OptionsReader optionsReader = format.options(reader, client);
+      MessageDraft draft =
+          MessageDraftReader.read(
+              reader, AddressLimit.of(context.maxRecipients(), heap), optionsReader);
+      var _ = optionsReader.options(Optional.empty());
+      draft.check();
+      var _ = draft.envelope();
+    }
+  }
+}

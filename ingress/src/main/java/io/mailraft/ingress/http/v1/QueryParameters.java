@@ -1,0 +1,110 @@
+package io.mailraft.ingress.http.v1;
+
+import io.mailraft.config.value.TextForm;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.queue.query.MessageHistory;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Query parameters of a call below {@code /v1}. Unknown and repeated parameters are rejected,
+ * because a search that ignores them would return other messages than requested.
+ */
+public final class QueryParameters {
+  private static final int LIMIT_DEFAULT = 100;
+
+  /** Limit of a value. Addresses, tags and zones are shorter. */
+  private static final int VALUE_MAX = 1_000;
+
+  private final HttpCall exchange;
+
+  private QueryParameters(HttpCall exchange) {
+    this.exchange = exchange;
+  }
+
+  /**
+   * Returns the parameters of a request.
+   *
+   * @param names parameters of the call
+   * @throws JsonInputException if the request has another parameter, or one of them twice
+   */
+  public static QueryParameters of(HttpCall exchange, String... names) throws JsonInputException {
+    return of(exchange, List.of(names), List.of());
+  }
+
+  /**
+   * Returns the parameters of a request.
+   *
+   * @param names parameters of the call
+   * @param olderNames names of earlier releases, which are accepted but not recommended
+   * @throws JsonInputException if the request has another parameter, or one of them twice
+   */
+  public static QueryParameters of(HttpCall exchange, List<String> names, List<String> olderNames)
+      throws JsonInputException {
+    for (String name : exchange.queryNames()) {
+      if (!names.contains(name) && !olderNames.contains(name)) {
+        throw new JsonInputException(
+            Fault.INVALID_PARAMETER,
+            "unknown query parameter "
+                + JsonInputException.quoted(name)
+                + (names.isEmpty()
+                    ? "; this call has no query parameters"
+                    : "; this call has " + String.join(", ", names)));
+      }
+      if (exchange.queries(name).size() > 1) {
+        throw invalid(name, "must not be repeated");
+      }
+    }
+    return new QueryParameters(exchange);
+  }
+
+  /** Returns a parameter; empty if it is missing or has no value. */
+  public Optional<String> text(String name) throws JsonInputException {
+    return given(name).filter(value -> !value.isEmpty());
+  }
+
+  /**
+   * Returns a parameter that selects messages. It must have a value, because a search without it
+   * would return all messages.
+   */
+  public Optional<String> filter(String name) throws JsonInputException {
+    Optional<String> value = given(name);
+    if (value.isPresent() && value.get().isBlank()) {
+      throw invalid(name, "has no value; omit it to search for all");
+    }
+    return value;
+  }
+
+  private Optional<String> given(String name) throws JsonInputException {
+    Optional<String> value = exchange.query(name);
+    if (value.isPresent() && value.get().length() > VALUE_MAX) {
+      throw invalid(name, "is longer than " + VALUE_MAX + " characters");
+    }
+    return value;
+  }
+
+  /** Returns the size of a page, by default 100. */
+  public int limit() throws JsonInputException {
+    Optional<String> text = text("limit");
+    if (text.isEmpty()) {
+      return LIMIT_DEFAULT;
+    }
+    int limit = TextForm.digits(4).matches(text.get()) ? Integer.parseInt(text.get()) : 0;
+    if (limit < 1 || limit > MessageHistory.PAGE_MAX) {
+      throw invalid("limit", "must be a number from 1 to " + MessageHistory.PAGE_MAX);
+    }
+    return limit;
+  }
+
+  /** Returns an exception for an invalid value. */
+  public static JsonInputException invalid(String name, String problem) {
+    return new JsonInputException(Fault.INVALID_PARAMETER, name + " " + problem);
+  }
+
+  /** Returns an exception for an invalid value. */
+  public static JsonInputException invalid(String name, String problem, RuntimeException cause) {
+    return new JsonInputException(Fault.INVALID_PARAMETER, name + " " + problem, cause);
+  }
+}

@@ -1,0 +1,216 @@
+package io.mailraft.ingress.http.v1;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonToken;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.queue.model.RequestKey;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Reader of the fields in which {@code /v1} differs from Nodemailer's format: the {@link
+ * SubmissionOptions}.
+ */
+final class SubmissionOptionsReader implements OptionsReader {
+  static final int METADATA_BYTES_MAX = 4 << 10;
+  private static final int WORD_CHARS_MAX = 100;
+  private static final JsonFactory JSON = new JsonFactory();
+
+  private final JsonReader reader;
+  private final HttpSubmissionContext context;
+  private final boolean choosesZones;
+  private final Supplier<Set<String>> zones;
+  private final List<String> tags = new ArrayList<>();
+  private String metadata = "";
+  private Optional<Instant> sendAt = Optional.empty();
+  private Optional<Instant> deliverBy = Optional.empty();
+  private Optional<String> zone = Optional.empty();
+
+  /**
+   * @param choosesZones whether the client may choose the zone
+   * @param zones returns the names of all zones
+   */
+  SubmissionOptionsReader(
+      JsonReader reader,
+      HttpSubmissionContext context,
+      boolean choosesZones,
+      Supplier<Set<String>> zones) {
+    this.reader = reader;
+    this.context = context;
+    this.choosesZones = choosesZones;
+    this.zones = zones;
+  }
+
+  @Override
+  public boolean read(String field) throws IOException {
+    switch (field) {
+      case "sendAt" -> sendAt();
+      case "deliverBy" -> deliverBy();
+      case "tags" -> tags();
+      case "metadata" -> metadata();
+      case "zone" -> zone();
+      case BatchEndpoint.DATA, "template" ->
+          throw reader.invalid("only batches have this field; use POST /v1/messages/batch");
+      default -> {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public List<String> names() {
+    return List.of("sendAt", "deliverBy", "tags", "metadata", "zone");
+  }
+
+  @Override
+  public boolean attachmentsAreBase64() {
+    return true;
+  }
+
+  @Override
+  public boolean attachmentsNeedContent() {
+    return true;
+  }
+
+  private void sendAt() throws IOException {
+    if (reader.isAbsent()) {
+      return;
+    }
+    sendAt = Optional.of(SendAt.read(reader, context.clock().instant()));
+  }
+
+  private void deliverBy() throws IOException {
+    if (reader.isAbsent()) {
+      return;
+    }
+    Instant now = context.clock().instant();
+    deliverBy = Optional.of(SendAt.read(reader, now));
+    if (!deliverBy.get().isAfter(now)) {
+      // Names the time, because the clocks of client and node can differ.
+      throw reader.invalid(
+          "is in the past; the clock of this node shows " + now.truncatedTo(ChronoUnit.SECONDS));
+    }
+  }
+
+  private void tags() throws IOException {
+    if (reader.isAbsent()) {
+      return;
+    }
+    if (reader.token() != JsonToken.START_ARRAY) {
+      throw reader.invalid("must be a list of strings");
+    }
+    while (reader.next() != JsonToken.END_ARRAY) {
+      String tag = reader.text().string(SubmissionOptions.TAG_CHARS_MAX);
+      if (tag.isBlank() || tag.chars().anyMatch(Character::isISOControl)) {
+        throw reader.invalid(
+            "a tag must have 1 to " + SubmissionOptions.TAG_CHARS_MAX + " visible characters");
+      }
+      if (tags.contains(tag)) {
+        throw reader.invalid("duplicate tag " + JsonInputException.quoted(tag));
+      }
+      if (tags.size() == SubmissionOptions.TAGS_MAX) {
+        throw reader.invalid("a message can have at most " + SubmissionOptions.TAGS_MAX + " tags");
+      }
+      tags.add(tag);
+    }
+  }
+
+  private void metadata() throws IOException {
+    if (reader.isAbsent()) {
+      return;
+    }
+    String path = reader.path();
+    if (reader.token() != JsonToken.START_OBJECT) {
+      throw reader.invalid("must be an object such as {\"order\": 17}");
+    }
+    StringWriter text = new StringWriter();
+    try (JsonGenerator json = JSON.createGenerator(text)) {
+      int depth = 0;
+      do {
+        depth += copy(json);
+        json.flush();
+        if (text.getBuffer().length() > METADATA_BYTES_MAX) {
+          throw tooLarge(path);
+        }
+      } while (depth > 0 && reader.next() != JsonToken.NOT_AVAILABLE);
+    }
+    if (text.toString().getBytes(StandardCharsets.UTF_8).length > METADATA_BYTES_MAX) {
+      throw tooLarge(path);
+    }
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text.toString())) {
+      throw JsonInputException.field(
+          path, "contains an unpaired surrogate, which is not valid Unicode");
+    }
+    metadata = text.toString().equals("{}") ? "" : text.toString();
+  }
+
+  private static JsonInputException tooLarge(String path) {
+    return JsonInputException.field(path, "is larger than " + METADATA_BYTES_MAX + " bytes");
+  }
+
+  /** Copies the current token. Returns the change of the nesting depth. */
+  private int copy(JsonGenerator json) throws IOException {
+    switch (reader.token()) {
+      case START_OBJECT -> json.writeStartObject();
+      case START_ARRAY -> json.writeStartArray();
+      case END_OBJECT -> json.writeEndObject();
+      case END_ARRAY -> json.writeEndArray();
+      case FIELD_NAME -> json.writeFieldName(reader.name());
+      case VALUE_STRING -> json.writeString(reader.text().string(METADATA_BYTES_MAX));
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.writeNumber(reader.numberText());
+      case VALUE_TRUE -> json.writeBoolean(true);
+      case VALUE_FALSE -> json.writeBoolean(false);
+      case VALUE_NULL -> json.writeNull();
+      case NOT_AVAILABLE, VALUE_EMBEDDED_OBJECT -> throw reader.invalid("a value is required");
+    }
+    return switch (reader.token()) {
+      case START_OBJECT, START_ARRAY -> 1;
+      case END_OBJECT, END_ARRAY -> -1;
+      default -> 0;
+    };
+  }
+
+  private void zone() throws IOException {
+    if (reader.isAbsent()) {
+      return;
+    }
+    String name = reader.text().string(WORD_CHARS_MAX).strip().toLowerCase(Locale.ROOT);
+    if (!choosesZones) {
+      throw reader.invalid("this client may not choose the zone; see http.trustRouting");
+    }
+    if (!zones.get().contains(name)) {
+      throw reader.invalid("unknown zone " + JsonInputException.quoted(name));
+    }
+    zone = Optional.of(name);
+  }
+
+  @Override
+  public Optional<Instant> sendAtGiven() {
+    return sendAt;
+  }
+
+  @Override
+  public SubmissionOptions options(Optional<RequestKey> key) throws JsonInputException {
+    if (sendAt.isPresent() && deliverBy.filter(by -> !by.isAfter(sendAt.get())).isPresent()) {
+      throw JsonInputException.field("deliverBy", "must be later than sendAt");
+    }
+    long millis =
+        sendAt.filter(context.clock().instant()::isBefore).map(Instant::toEpochMilli).orElse(0L);
+    return new SubmissionOptions(
+        tags, metadata, millis, deliverBy.map(Instant::toEpochMilli).orElse(0L), zone, key);
+  }
+}

@@ -1,0 +1,377 @@
+package io.mailraft.ingress.http.v1;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonToken;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.suppression.InvalidCsvException;
+import io.mailraft.api.suppression.SuppressionCsvReader;
+import io.mailraft.api.suppression.SuppressionCsvWriter;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.http.submission.SuppressionAccess;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.policy.suppression.SuppressionEntry;
+import io.mailraft.policy.suppression.SuppressionList;
+import io.mailraft.queue.model.QueueException;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Calls for the suppression list: /v1/suppressions for single entries, /v1/suppressions.csv for
+ * import and export, and /v1/suppressions/remove for the removal of many entries.
+ */
+final class SuppressionEndpoints {
+  private static final int BODY_BYTES_MAX = 16 << 10;
+  private static final int TEXT_CHARS_MAX = 1_000;
+  private static final int BATCH = 5_000;
+
+  /** Heap for one batch of an import, in bytes. */
+  private static final int BATCH_HEAP_BYTES = 3 << 20;
+
+  /** Number of invalid lines that the response to an import lists. */
+  private static final int PROBLEMS_MAX = 100;
+
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+  private final SuppressionAccess access;
+
+  SuppressionEndpoints(HttpSubmissionContext context, Spool spools, SuppressionAccess access) {
+    this.context = context;
+    this.spools = spools;
+    this.access = access;
+  }
+
+  void list(HttpCall exchange) throws IOException {
+    QueryParameters parameters =
+        QueryParameters.of(exchange, "address", "account", "cursor", "limit");
+    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    Optional<String> address = parameters.filter("address");
+    SuppressionList.Page page =
+        address.isPresent()
+            ? new SuppressionList.Page(covering(address.get(), account), "")
+            : access.list().list(account, cursor(parameters), parameters.limit());
+    write(exchange, page);
+  }
+
+  private void write(HttpCall exchange, SuppressionList.Page page) throws IOException {
+    exchange.hold(page.entries(), entry -> entry.toProto().getSerializedSize());
+    exchange.jsonStream(
+        json -> {
+          json.writeStartObject();
+          json.writeArrayFieldStart("suppressions");
+          for (SuppressionEntry entry : page.entries()) {
+            write(json, entry.toProto());
+          }
+          json.writeEndArray();
+          if (!page.next().isEmpty()) {
+            json.writeStringField("next", access.cursors().encrypt(page.next()));
+          }
+          json.writeEndObject();
+        });
+  }
+
+  void show(HttpCall exchange) throws IOException {
+    QueryParameters parameters = QueryParameters.of(exchange, "account");
+    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    String address = exchange.path("address");
+    List<SuppressionEntry> entries = covering(address, account);
+    if (entries.isEmpty()) {
+      throw new ApiException(
+          HttpStatus.NOT_FOUND,
+          "NotFound",
+          "no entry of the suppression list applies to " + JsonInputException.quoted(address));
+    }
+    write(exchange, new SuppressionList.Page(entries, ""));
+  }
+
+  private List<SuppressionEntry> covering(String address, Optional<String> account)
+      throws JsonInputException {
+    SuppressionList list = access.list();
+    return (account.isPresent() ? list.covering(address, account.get()) : list.covering(address))
+        .orElseThrow(() -> QueryParameters.invalid("address", "must be an address or a domain"));
+  }
+
+  private String cursor(QueryParameters parameters) throws JsonInputException {
+    try {
+      return parameters.text("cursor").map(access.cursors()::decrypt).orElse("");
+    } catch (IllegalArgumentException e) {
+      throw QueryParameters.invalid(
+          "cursor", "must be the value of next from the previous page", e);
+    }
+  }
+
+  private static void write(JsonGenerator json, Suppression entry) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("address", entry.getAddress());
+    json.writeStringField(
+        "account",
+        entry.getAccount().isEmpty() ? SuppressionCsvWriter.ALL_ACCOUNTS : entry.getAccount());
+    json.writeStringField("reason", entry.getReason());
+    json.writeStringField("source", entry.getSource());
+    json.writeStringField("since", time(entry.getSinceMillis()));
+    if (entry.getUntilMillis() > 0) {
+      json.writeStringField("until", time(entry.getUntilMillis()));
+    }
+    json.writeEndObject();
+  }
+
+  private static String time(long millis) {
+    return Instant.ofEpochMilli(millis).toString();
+  }
+
+  void add(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters.of(exchange);
+    RequestPreconditions.json(exchange, context);
+    Suppression.Builder entry = Suppression.newBuilder();
+    Optional<String> account = Optional.empty();
+    try (HeapReservation heap = context.heap().share(exchange.clientName());
+        SpoolFile spool = spools.begin();
+        JsonReader reader = new JsonReader(exchange.body(), spool, heap, BODY_BYTES_MAX)) {
+      if (reader.next() != JsonToken.START_OBJECT) {
+        throw new JsonInputException(
+            Fault.INVALID_CONTENT,
+            "the body must be an object such as {\"address\": \"a@b.example\"}");
+      }
+      while (reader.next() != JsonToken.END_OBJECT) {
+        String field = reader.name();
+        reader.next();
+        if (reader.isAbsent()) {
+          continue;
+        }
+        String value = reader.text().string(TEXT_CHARS_MAX);
+        switch (field) {
+          case "address" -> entry.setAddress(value);
+          case "account" -> account = Optional.of(value);
+          case "reason" -> entry.setReason(value);
+          case "source" -> entry.setSource(value);
+          case "until" -> entry.setUntilMillis(millis(reader, value));
+          default ->
+              throw reader.invalid("is unknown; known are address, account, reason, source, until");
+        }
+      }
+      reader.end();
+    }
+    entry.setAccount(access.writable(exchange, account));
+    if (entry.getSource().isEmpty()) {
+      entry.setSource(SuppressionAccess.source(exchange, context.trusted()));
+    }
+    SuppressionList.Changed changed = access.add(exchange, List.of(entry.build()));
+    refuseInvalid(changed, "address", entry.getAddress());
+    SuppressionEntry stored =
+        access.list().find(entry.getAccount(), entry.getAddress()).orElseThrow();
+    exchange.json(HttpStatus.OK, json -> write(json, stored.toProto()));
+  }
+
+  private static long millis(JsonReader reader, String text) throws JsonInputException {
+    try {
+      return SuppressionCsvReader.millis(text);
+    } catch (DateTimeException e) {
+      JsonInputException invalid = reader.invalid("is not a time such as 2026-01-31T08:00:00Z");
+      invalid.initCause(e);
+      throw invalid;
+    }
+  }
+
+  private static void refuseInvalid(SuppressionList.Changed changed, String field, String value)
+      throws JsonInputException {
+    if (!changed.problems().isEmpty()) {
+      throw JsonInputException.field(
+          field, JsonInputException.quoted(value) + " " + changed.problems().get(0));
+    }
+  }
+
+  void remove(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters parameters = QueryParameters.of(exchange, "account");
+    String address = exchange.path("address");
+    String account = access.writable(exchange, parameters.text("account"));
+    SuppressionList.Changed changed =
+        access.remove(
+            exchange,
+            List.of(
+                Suppression.newBuilder()
+                    .setAddress(address)
+                    .setAccount(account)
+                    .setSource(SuppressionAccess.source(exchange, context.trusted()))
+                    .build()));
+    if (changed.count() == 0) {
+      throw new ApiException(
+          HttpStatus.NOT_FOUND,
+          "NotFound",
+          JsonInputException.quoted(address)
+              + " is not on the suppression list "
+              + (account.isEmpty() ? "for all mail" : "of account " + account));
+    }
+    exchange.json(
+        HttpStatus.OK,
+        json -> {
+          json.writeStartObject();
+          json.writeNumberField("removed", changed.count());
+          json.writeEndObject();
+        });
+  }
+
+  void exportCsv(HttpCall exchange) throws IOException {
+    QueryParameters parameters = QueryParameters.of(exchange, "account");
+    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    try (Writer out =
+        new OutputStreamWriter(
+            exchange.stream(MediaType.CSV_UTF_8, OptionalLong.empty()), StandardCharsets.UTF_8)) {
+      SuppressionCsvWriter csv = new SuppressionCsvWriter(out);
+      String next = "";
+      do {
+        SuppressionList.Page page = access.list().list(account, next, SuppressionList.EXPORT_PAGE);
+        for (SuppressionEntry entry : page.entries()) {
+          csv.write(entry.toProto());
+        }
+        next = page.next();
+      } while (!next.isEmpty());
+      csv.flush();
+    }
+  }
+
+  void importCsv(HttpCall exchange) throws IOException, QueueException {
+    QueryParameters parameters = QueryParameters.of(exchange, "account", "reason", "until");
+    Suppression.Builder defaults =
+        defaults(exchange, parameters).setReason(parameters.text("reason").orElse(""));
+    Optional<String> until = parameters.text("until");
+    if (until.isPresent()) {
+      try {
+        defaults.setUntilMillis(SuppressionCsvReader.millis(until.get()));
+      } catch (DateTimeException e) {
+        throw QueryParameters.invalid("until", "must be a time such as 2026-01-31T08:00:00Z", e);
+      }
+    }
+    change(
+        exchange,
+        defaults.build(),
+        new CsvResult("added", entries -> access.add(exchange, entries)));
+  }
+
+  void removeCsv(HttpCall exchange) throws IOException, QueueException {
+    Suppression defaults = defaults(exchange, QueryParameters.of(exchange, "account")).build();
+    // An exported file has the authors of the entries. The log needs the author of the removal.
+    ListChange removal =
+        entries ->
+            access.remove(
+                exchange,
+                entries.stream()
+                    .map(entry -> entry.toBuilder().setSource(defaults.getSource()).build())
+                    .toList());
+    change(exchange, defaults, new CsvResult("removed", removal));
+  }
+
+  /** Returns the values of missing columns. */
+  private Suppression.Builder defaults(HttpCall exchange, QueryParameters parameters)
+      throws IOException {
+    return Suppression.newBuilder()
+        .setAccount(access.writable(exchange, parameters.text("account")))
+        .setSource(SuppressionAccess.source(exchange, context.trusted()));
+  }
+
+  /** Reads CSV, or lines with one address each, and changes the list part by part. */
+  private void change(HttpCall exchange, Suppression defaults, CsvResult result)
+      throws IOException, QueueException {
+    RequestPreconditions.check(
+        exchange,
+        context,
+        type ->
+            type.is(MediaType.CSV_UTF_8.withoutParameters())
+                || type.is(MediaType.PLAIN_TEXT_UTF_8.withoutParameters()),
+        "Content-Type: text/csv or text/plain");
+    exchange.hold(BATCH_HEAP_BYTES);
+    try (SuppressionCsvReader csv =
+        new SuppressionCsvReader(
+            new InputStreamReader(exchange.body(), StandardCharsets.UTF_8), defaults)) {
+      List<SuppressionCsvReader.Line> lines = csv.next(BATCH);
+      while (!lines.isEmpty()) {
+        result.apply(exchange, lines);
+        lines = csv.next(BATCH);
+      }
+    } catch (InvalidCsvException e) {
+      throw new JsonInputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
+    }
+    exchange.json(HttpStatus.OK, result::write);
+  }
+
+  /** Change of the list by a part of a file. */
+  private interface ListChange {
+    SuppressionList.Changed apply(List<Suppression> entries) throws QueueException;
+  }
+
+  /** Sum of the results of all parts of a file. */
+  private final class CsvResult {
+    private final String verb;
+    private final ListChange change;
+    private final List<Map.Entry<Long, String>> problems = new ArrayList<>();
+    private long changed;
+    private long skipped;
+
+    CsvResult(String verb, ListChange change) {
+      this.verb = verb;
+      this.change = change;
+    }
+
+    void apply(HttpCall exchange, List<SuppressionCsvReader.Line> lines)
+        throws IOException, QueueException {
+      List<SuppressionCsvReader.Line> valid = new ArrayList<>(lines.size());
+      for (SuppressionCsvReader.Line line : lines) {
+        String problem =
+            line.problem().isEmpty() && !access.isWritable(exchange, line.entry().getAccount())
+                ? "belongs to another account"
+                : line.problem();
+        if (problem.isEmpty()) {
+          valid.add(line);
+        } else {
+          skip(line, problem);
+        }
+      }
+      SuppressionList.Changed result =
+          change.apply(valid.stream().map(SuppressionCsvReader.Line::entry).toList());
+      changed += result.count();
+      result.problems().forEach((index, problem) -> skip(valid.get(index), problem));
+    }
+
+    private void skip(SuppressionCsvReader.Line line, String problem) {
+      skipped++;
+      if (problems.size() < PROBLEMS_MAX) {
+        problems.add(
+            Map.entry(
+                line.line(), JsonInputException.quoted(line.entry().getAddress()) + " " + problem));
+      }
+    }
+
+    void write(JsonGenerator json) throws IOException {
+      json.writeStartObject();
+      json.writeNumberField(verb, changed);
+      json.writeNumberField("skipped", skipped);
+      json.writeArrayFieldStart("problems");
+      for (Map.Entry<Long, String> problem : problems) {
+        json.writeStartObject();
+        json.writeNumberField("line", problem.getKey());
+        json.writeStringField("problem", problem.getValue());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+      json.writeEndObject();
+    }
+  }
+}

@@ -1,0 +1,209 @@
+package io.mailraft.ingress.http.v1.events;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.mailraft.api.EventNames;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.Attempt;
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.NotificationKind;
+import io.mailraft.api.log.PassedOver;
+import io.mailraft.api.stored.EventKind;
+import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.MessageEvent;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.model.ReplyCategories;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Writer of events as JSON objects. */
+public final class EventJson {
+  private final Supplier<ClusterState> cluster;
+
+  /**
+   * @param cluster returns the cluster state, which contains the names of nodes
+   */
+  public EventJson(Supplier<ClusterState> cluster) {
+    this.cluster = cluster;
+  }
+
+  void write(JsonGenerator json, MessageEvent event) throws IOException {
+    write(json, event, "");
+  }
+
+  /**
+   * Writes an event.
+   *
+   * @param id id of the event; empty: none
+   */
+  public void write(JsonGenerator json, MessageEvent event, String id) throws IOException {
+    StoredEvent what = event.what();
+    Envelope envelope = event.message().envelope();
+    json.writeStartObject();
+    text(json, "id", id);
+    json.writeStringField("type", EventNames.of(what));
+    json.writeStringField("time", time(what.getStampMillis()));
+    if (event.message().id().equals(MessageId.CLUSTER)) {
+      writeClusterEvent(json, what.getCluster());
+      json.writeEndObject();
+      return;
+    }
+    json.writeStringField("message", event.message().id().toString());
+    json.writeStringField("from", envelope.getSender());
+    text(json, "subject", envelope.getSubject());
+    if (what.getKind() == EventKind.EVENT_NOTIFIED) {
+      json.writeStringField("notification", MessageId.of(what.getNotification()).toString());
+      json.writeStringField("about", about(what.getNotificationKind()));
+    } else if (what.getSeq() == 0) {
+      writeSubmission(json, envelope);
+    } else {
+      json.writeNumberField("seq", what.getSeq());
+      json.writeStringField("recipient", event.recipient());
+      json.writeStringField("zone", what.getZone());
+      writeDetails(json, what);
+    }
+    writeClientData(json, envelope);
+    json.writeEndObject();
+  }
+
+  private static void writeClusterEvent(JsonGenerator json, AddClusterEvent event)
+      throws IOException {
+    text(json, "action", event.getAction());
+    text(json, "zone", event.getZone());
+    text(json, "site", event.getSite());
+    text(json, "source", event.getSource());
+    text(json, "account", event.getAccount());
+    text(json, "domain", event.getDomain());
+    text(json, "category", ReplyCategories.name(event.getCategory()));
+    text(json, "reason", event.getText());
+    if (event.getUntilMillis() > 0) {
+      json.writeStringField("until", time(event.getUntilMillis()));
+    }
+  }
+
+  private void writeDetails(JsonGenerator json, StoredEvent what) throws IOException {
+    if (what.getNumber() == 0) {
+      text(json, "host", what.getHost());
+      text(json, "category", ReplyCategories.name(what.getCategory()));
+      boolean byOperator = !what.getOrder().isEmpty();
+      text(json, "reply", byOperator ? what.getReply() : "");
+      text(json, "reason", byOperator ? what.getOrder() : what.getReply());
+    } else {
+      json.writeNumberField("attempt", what.getNumber());
+      text(json, "node", node(what.getNode()));
+      text(json, "source", what.getSource());
+      text(json, "host", what.getHost());
+      text(json, "reply", what.getReply());
+      text(json, "category", ReplyCategories.name(what.getCategory()));
+      if (what.hasAttempt()) {
+        attempt(json, what.getAttempt());
+      }
+    }
+    if (what.getNextMillis() > 0) {
+      json.writeStringField("next", time(what.getNextMillis()));
+    }
+    text(json, "nextZone", what.getNextZone());
+    if (what.getCut()) {
+      json.writeBooleanField("cut", true);
+    }
+  }
+
+  private static void attempt(JsonGenerator json, Attempt attempt) throws IOException {
+    if (!attempt.getTlsVersion().isEmpty()) {
+      json.writeObjectFieldStart("tls");
+      json.writeStringField("version", attempt.getTlsVersion());
+      json.writeStringField("cipher", attempt.getTlsCipher());
+      text(json, "verifiedName", attempt.getTlsName());
+      json.writeEndObject();
+    }
+    text(json, "tlsPolicy", attempt.getTlsPolicy());
+    text(json, "signature", attempt.getSignature());
+    json.writeBooleanField("reused", attempt.getReused());
+    json.writeObjectFieldStart("millis");
+    if (!attempt.getReused()) {
+      json.writeNumberField("connect", attempt.getConnectMillis());
+      json.writeNumberField("greeting", attempt.getGreetingMillis());
+      json.writeNumberField("tls", attempt.getTlsMillis());
+    }
+    json.writeNumberField("envelope", attempt.getEnvelopeMillis());
+    json.writeNumberField("content", attempt.getContentMillis());
+    json.writeNumberField("reply", attempt.getReplyMillis());
+    json.writeEndObject();
+  }
+
+  private static String about(NotificationKind kind) {
+    return kind.name().toLowerCase(Locale.ROOT);
+  }
+
+  private String node(int number) {
+    return cluster
+        .get()
+        .numbered()
+        .filter(node -> node.number() == number)
+        .findFirst()
+        .map(NodeRecord::lastName)
+        .orElse("");
+  }
+
+  /** Writes how the message was submitted: node, listener and client. */
+  static void writeSubmission(JsonGenerator json, Envelope envelope) throws IOException {
+    text(json, "node", envelope.getNode());
+    text(json, "listener", envelope.getListener());
+    text(json, "origin", envelope.getOrigin());
+    text(json, "helo", envelope.getHelo());
+    text(json, "protocol", envelope.getProtocol());
+    text(json, "user", MessageOwner.userName(envelope));
+    text(json, "tls", envelope.getTls());
+    text(json, "messageId", envelope.getMessageId());
+    if (envelope.getSendAtMillis() > 0) {
+      json.writeStringField("sendAt", time(envelope.getSendAtMillis()));
+    }
+    if (envelope.getDeliverByMillis() > 0) {
+      json.writeStringField("deliverBy", time(envelope.getDeliverByMillis()));
+    }
+    if (envelope.hasNotification()) {
+      json.writeStringField(
+          "notificationOf", MessageId.of(envelope.getNotification().getId()).toString());
+      json.writeStringField("about", about(envelope.getNotification().getKind()));
+    }
+    if (envelope.getPassedOverCount() > 0) {
+      json.writeArrayFieldStart("passedOver");
+      for (PassedOver zone : envelope.getPassedOverList()) {
+        json.writeStartObject();
+        json.writeStringField("rule", zone.getRule());
+        json.writeStringField("zone", zone.getZone());
+        json.writeStringField("reason", zone.getReason());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+    }
+  }
+
+  /** Writes the tags and metadata of the client. */
+  static void writeClientData(JsonGenerator json, Envelope envelope) throws IOException {
+    json.writeArrayFieldStart("tags");
+    for (String tag : envelope.getTagsList()) {
+      json.writeString(tag);
+    }
+    json.writeEndArray();
+    json.writeFieldName("metadata");
+    // The metadata was validated as JSON when the message was accepted.
+    json.writeRawValue(
+        Optional.of(envelope.getMetadata()).filter(text -> !text.isEmpty()).orElse("{}"));
+  }
+
+  static void text(JsonGenerator json, String name, String text) throws IOException {
+    if (!text.isEmpty()) {
+      json.writeStringField(name, text);
+    }
+  }
+
+  static String time(long millis) {
+    return Instant.ofEpochMilli(millis).toString();
+  }
+}

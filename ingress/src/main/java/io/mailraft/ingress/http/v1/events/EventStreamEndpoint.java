@@ -1,0 +1,142 @@
+package io.mailraft.ingress.http.v1.events;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.linecorp.armeria.common.MediaType;
+import io.mailraft.api.EventNames;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.LongReads;
+import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.ingress.http.v1.QueryParameters;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.query.EventStream;
+import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.StreamPage;
+import io.mailraft.queue.replica.EventCursor;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * GET /v1/events: all events as a stream of server-sent events.
+ *
+ * <p>The id of an event is the log position after it in each shard, which is the same on every
+ * node. A client that reconnects with this id, to any node, continues after that event.
+ */
+final class EventStreamEndpoint implements BlockingCalls.Call {
+  private static final MediaType EVENTS = MediaType.create("text", "event-stream");
+  private static final int PAGE_SIZE = 200;
+
+  /** Interval of keep-alive comments, which prevent proxies from closing the connection. */
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(15);
+
+  private static final String PREAMBLE = "retry: 1000\n\n";
+  private static final String KEEP_ALIVE = ": nothing happened\n\n";
+  private static final String GAP = "event: gap\ndata: {}\n\n";
+  private static final JsonFactory JSON = new JsonFactory();
+
+  private final QueueAccess access;
+  private final EventJson events;
+  private final Duration streamMax;
+
+  /**
+   * @param streamMax time after which a stream ends. The client reconnects, and its account and
+   *     rights are checked again
+   */
+  EventStreamEndpoint(QueueAccess access, EventJson events, Duration streamMax) {
+    this.access = access;
+    this.events = events;
+    this.streamMax = streamMax;
+  }
+
+  @Override
+  public void serve(HttpCall exchange) throws IOException, QueueException {
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      serve(exchange, read);
+    }
+  }
+
+  private void serve(HttpCall exchange, LongReads.Read read) throws IOException, QueueException {
+    MessageHistory history = access.history(exchange, read);
+    try (EventStream stream = history.follow(startCursor(exchange, history));
+        OutputStream out = exchange.stream(EVENTS, OptionalLong.empty())) {
+      write(out, PREAMBLE);
+      out.flush();
+      long start = System.nanoTime();
+      long lastWrite = start;
+      while (System.nanoTime() - start < streamMax.toNanos()) {
+        Duration left = streamMax.minusNanos(System.nanoTime() - start);
+        StreamPage page =
+            stream.next(
+                PAGE_SIZE, left.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? left : KEEP_ALIVE_INTERVAL);
+        read.endPage();
+        if (!exchange.isLoginValid()) {
+          return; // The client reconnects, and its credentials are checked again.
+        }
+        if (page.gap()) {
+          write(out, GAP);
+        }
+        for (StreamPage.Item item : page.events()) {
+          write(out, text(item));
+        }
+        // The stream can be silent although events occur, if the client may not read their
+        // messages.
+        boolean keepAliveDue = System.nanoTime() - lastWrite >= KEEP_ALIVE_INTERVAL.toNanos();
+        if (page.events().isEmpty() && (page.idle() || keepAliveDue)) {
+          write(out, KEEP_ALIVE);
+          lastWrite = System.nanoTime();
+        } else if (!page.events().isEmpty()) {
+          lastWrite = System.nanoTime();
+        }
+        out.flush();
+      }
+    } catch (InterruptedException e) {
+      // The node is stopping. The response ends normally, and the client reconnects to another
+      // node.
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Returns the position after the last event that the client has received, or else the current end
+   * of the log.
+   */
+  private static EventCursor startCursor(HttpCall exchange, MessageHistory history)
+      throws JsonInputException {
+    Optional<String> lastEventId = exchange.header("last-event-id").filter(text -> !text.isEmpty());
+    Optional<String> after = QueryParameters.of(exchange, "after").text("after");
+    try {
+      return lastEventId.or(() -> after).map(EventCursor::parse).orElseGet(history::now);
+    } catch (IllegalArgumentException e) {
+      throw new JsonInputException(
+          JsonInputException.Fault.INVALID_PARAMETER,
+          (lastEventId.isPresent() ? "Last-Event-ID: " : "after: ") + e.getMessage(),
+          e);
+    }
+  }
+
+  private String text(StreamPage.Item item) throws IOException {
+    StringWriter data = new StringWriter();
+    try (JsonGenerator json = JSON.createGenerator(data)) {
+      events.write(json, item.event());
+    }
+    return "id: "
+        + item.cursor()
+        + "\nevent: "
+        + EventNames.of(item.event().what())
+        + "\ndata: "
+        // A line break would end the data field. JSON strings contain none.
+        + data.toString().replace('\n', ' ').replace('\r', ' ')
+        + "\n\n";
+  }
+
+  private static void write(OutputStream out, String text) throws IOException {
+    out.write(text.getBytes(StandardCharsets.UTF_8));
+  }
+}

@@ -1,0 +1,154 @@
+package io.mailraft.ingress.http.v1.events;
+
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.CursorCipher;
+import io.mailraft.ingress.http.v1.QueryParameters;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.query.MessageQuery;
+import io.mailraft.queue.query.MessageQuery.State;
+import io.mailraft.queue.shard.row.SubjectWords;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Query parameters of a search for messages. */
+final class SearchParameters {
+  private static final List<String> NAMES =
+      List.of(
+          "recipient",
+          "sender",
+          "subject",
+          "tag",
+          "zone",
+          "state",
+          "after",
+          "before",
+          "cursor",
+          "limit");
+
+  /** Names of {@code after} and {@code before} in earlier releases. */
+  private static final List<String> OLDER_NAMES = List.of("from", "to");
+
+  private static final String NULL_SENDER = "<>";
+
+  private final QueryParameters parameters;
+
+  /**
+   * @throws JsonInputException if the request has an unknown parameter
+   */
+  SearchParameters(HttpCall exchange) throws JsonInputException {
+    this.parameters = QueryParameters.of(exchange, NAMES, OLDER_NAMES);
+  }
+
+  int limit() throws JsonInputException {
+    return parameters.limit();
+  }
+
+  /** Returns the position at which a search continues. */
+  Optional<MessageId> cursor(CursorCipher cursors) throws JsonInputException {
+    Optional<String> text = parameters.text("cursor");
+    try {
+      return text.map(cursors::decrypt).map(MessageId::parse);
+    } catch (IllegalArgumentException e) {
+      throw QueryParameters.invalid(
+          "cursor", "must be the value of next from the previous page", e);
+    }
+  }
+
+  MessageQuery query() throws JsonInputException {
+    return new MessageQuery(
+        recipient(),
+        sender(),
+        parameters.filter("tag"),
+        subjectWords(),
+        parameters.filter("zone"),
+        state(),
+        time("after", "from", 0),
+        time("before", "to", MessageQuery.MILLIS_END));
+  }
+
+  private Optional<String> recipient() throws JsonInputException {
+    Optional<String> recipient = parameters.filter("recipient");
+    if (recipient.isPresent() && recipient.get().indexOf('@') < 0) {
+      String domain = recipient.get().indexOf('.') > 0 ? recipient.get() : "example.net";
+      throw QueryParameters.invalid(
+          "recipient",
+          "must be an address such as ada@example.net, or @ and a domain: recipient=@" + domain);
+    }
+    return recipient;
+  }
+
+  private Optional<String> sender() throws JsonInputException {
+    Optional<String> sender = parameters.filter("sender");
+    if (sender.isPresent() && sender.get().equals(NULL_SENDER)) {
+      return Optional.of("");
+    }
+    if (sender.isPresent() && sender.get().indexOf('@') < 1) {
+      throw QueryParameters.invalid(
+          "sender", "must be an address such as shop@example.com, or <> for the null sender");
+    }
+    return sender;
+  }
+
+  private List<String> subjectWords() throws JsonInputException {
+    Optional<String> subject = parameters.filter("subject");
+    List<String> words = subject.map(SubjectWords::words).orElse(List.of());
+    if (subject.isPresent() && words.isEmpty()) {
+      throw QueryParameters.invalid(
+          "subject", "must contain a word of the subject, such as invoice");
+    }
+    return words;
+  }
+
+  private Optional<State> state() throws JsonInputException {
+    Optional<String> text = parameters.filter("state");
+    for (State state : State.values()) {
+      if (text.filter(name(state)::equals).isPresent()) {
+        return Optional.of(state);
+      }
+    }
+    if (text.isEmpty()) {
+      return Optional.empty();
+    }
+    throw QueryParameters.invalid(
+        "state",
+        "must be one of "
+            + Arrays.stream(State.values())
+                .map(SearchParameters::name)
+                .collect(Collectors.joining(", ")));
+  }
+
+  static String name(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  private long time(String name, String olderName, long missing) throws JsonInputException {
+    Optional<String> value = parameters.filter(name);
+    Optional<String> older = parameters.filter(olderName);
+    if (value.isPresent() && older.isPresent()) {
+      throw QueryParameters.invalid(
+          olderName, "is the older name of " + name + "; use one of them");
+    }
+    String text = value.or(() -> older).orElse("");
+    if (text.isEmpty()) {
+      return missing;
+    }
+    try {
+      Instant time = OffsetDateTime.parse(text).toInstant();
+      return Math.clamp(time.toEpochMilli(), 0, MessageQuery.MILLIS_END);
+    } catch (DateTimeException | ArithmeticException e) {
+      String example = name + "=2026-01-31T10:00:00Z";
+      String problem =
+          text.indexOf('@') >= 0
+              ? "is a time, such as " + example + "; for addresses use recipient and sender"
+              : "must be a time such as " + example;
+      throw QueryParameters.invalid(value.isPresent() ? name : olderName, problem, e);
+    }
+  }
+}

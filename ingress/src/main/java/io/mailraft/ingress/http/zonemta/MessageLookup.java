@@ -1,0 +1,53 @@
+package io.mailraft.ingress.http.zonemta;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OpenMessage;
+import io.mailraft.queue.query.QueueBrowser;
+
+/** Lookup of the message of a request path. */
+final class MessageLookup {
+  private MessageLookup() {}
+
+  /**
+   * Returns the open message with the {@code id} of the path.
+   *
+   * @throws ApiException if there is no such message
+   */
+  static OpenMessage find(HttpCall exchange, QueueBrowser browser) throws ApiException {
+    return browser.message(id(exchange)).orElseThrow(() -> notFound(exchange.path("id")));
+  }
+
+  /**
+   * Returns the open message with the {@code id} of the path, to change its deliveries.
+   *
+   * @throws ApiException if there is no such message, or the client may not change it
+   */
+  static OpenMessage findForOrder(HttpCall exchange, QueueAccess access) throws ApiException {
+    return find(exchange, access.operable(exchange, id(exchange)));
+  }
+
+  private static MessageId id(HttpCall exchange) throws ApiException {
+    String text = exchange.path("id");
+    try {
+      return MessageId.parse(text);
+    } catch (IllegalArgumentException e) {
+      ApiException exception = notFound(text);
+      exception.initCause(e);
+      throw exception;
+    }
+  }
+
+  private static ApiException notFound(String id) {
+    return new ApiException(
+        HttpStatus.NOT_FOUND,
+        "NotFound",
+        "open message "
+            + JsonInputException.quoted(id)
+            + " not found: the id is unknown, or all deliveries are finished");
+  }
+}

@@ -1,0 +1,32 @@
+package io.mailraft.ingress.http.zonemta;
+
+import io.mailraft.config.value.TextForm;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.queue.query.QueueBrowser;
+import java.util.Optional;
+
+/** Parameters of calls that return a page of a list. */
+final class PageParameters {
+  private PageParameters() {}
+
+  /**
+   * Returns the parameter {@code limit}, 1 to 1000. The default is 1000.
+   *
+   * @throws JsonInputException if the parameter is invalid
+   */
+  static int limit(HttpCall exchange) throws JsonInputException {
+    Optional<String> parameter = exchange.query("limit");
+    if (parameter.isEmpty()) {
+      return QueueBrowser.PAGE_MAX;
+    }
+    boolean number = TextForm.digits(4).matches(parameter.get());
+    int limit = number ? Integer.parseInt(parameter.get()) : 0;
+    if (limit < 1 || limit > QueueBrowser.PAGE_MAX) {
+      throw new JsonInputException(
+          Fault.INVALID_PARAMETER, "limit: must be a number from 1 to " + QueueBrowser.PAGE_MAX);
+    }
+    return limit;
+  }
+}

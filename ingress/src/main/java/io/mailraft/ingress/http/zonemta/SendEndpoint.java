@@ -1,0 +1,46 @@
+package io.mailraft.ingress.http.zonemta;
+
+import io.mailraft.ingress.compose.MessageDraft;
+import io.mailraft.ingress.compose.MessageDraftReader;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.queue.model.QueueException;
+import java.io.IOException;
+
+/** POST /send: submits a message in JSON. */
+final class SendEndpoint implements BlockingCalls.Call {
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+
+  SendEndpoint(HttpSubmissionContext context, Spool spools) {
+    this.context = context;
+    this.spools = spools;
+  }
+
+  @Override
+  public void serve(HttpCall exchange) throws IOException, QueueException {
+    RequestPreconditions.json(exchange, context);
+    ApiClient client = RequestPreconditions.sender(exchange, context);
+    try (HeapReservation heap = context.heap().share(exchange.clientName());
+        SpoolFile spool = spools.begin();
+        JsonReader reader =
+            new JsonReader(exchange.body(), spool, heap, context.maxMessageBytes())) {
+      MessageDraft draft =
+          MessageDraftReader.read(reader, AddressLimit.of(context.maxRecipients(), heap));
+      JsonMessageSubmitter.Submitted submitted =
+          JsonMessageSubmitter.submit(draft, context, client, SubmissionOptions.NONE, heap);
+      // The response follows the return of submit: a majority now has the message on disk (I1).
+      SubmissionSupport.respond(exchange, submitted.mail(), submitted.accepted());
+    }
+  }
+}

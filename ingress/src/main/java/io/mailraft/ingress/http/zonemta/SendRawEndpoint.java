@@ -1,0 +1,70 @@
+package io.mailraft.ingress.http.zonemta;
+
+import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.HeaderEnvelope;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RefusalLog;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.http.submission.StreamedSubmission;
+import io.mailraft.ingress.submission.AcceptedMessage;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.smtp.DsnOptions;
+import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.queue.model.QueueException;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * POST /send-raw: submits a complete message. The envelope is in the query or in the header fields.
+ */
+final class SendRawEndpoint implements BlockingCalls.Call {
+  private final HttpSubmissionContext context;
+
+  SendRawEndpoint(HttpSubmissionContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public void serve(HttpCall exchange) throws IOException, QueueException {
+    RequestPreconditions.check(
+        exchange,
+        context,
+        type ->
+            type.type().equals("message")
+                && (type.subtype().equals("rfc822") || type.subtype().equals("global")),
+        "Content-Type: message/rfc822");
+    ApiClient client = RequestPreconditions.sender(exchange, context);
+    try (HeapReservation heap = context.heap().share(exchange.clientName())) {
+      RefusalLog.logged(context, client, Optional.empty(), () -> submit(exchange, client, heap));
+    }
+  }
+
+  private AcceptedMessage submit(HttpCall exchange, ApiClient client, HeapReservation heap)
+      throws IOException, QueueException {
+    // The query is checked before the body is read.
+    HeaderEnvelope envelope =
+        new HeaderEnvelope(
+            exchange.query("from"),
+            exchange.queries("to"),
+            AddressLimit.of(context.maxRecipients(), heap));
+    try (StreamedSubmission submission =
+        new StreamedSubmission(context, client, SubmissionOptions.NONE, true, heap)) {
+      submission.copy(exchange.body());
+      if (submission.isEmpty()) {
+        throw new JsonInputException(Fault.INVALID_CONTENT, "the body is empty");
+      }
+      submission.end();
+      MailEnvelope mail = envelope.with(submission.headerLines());
+      AcceptedMessage accepted = submission.commit(mail, DsnOptions.NONE);
+      // The response follows the return of commit: a majority now has the message on disk (I1).
+      SubmissionSupport.respond(exchange, mail, accepted);
+      return accepted;
+    }
+  }
+}

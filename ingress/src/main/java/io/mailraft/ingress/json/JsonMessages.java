@@ -1,0 +1,208 @@
+package io.mailraft.ingress.json;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import com.linecorp.armeria.common.grpc.GrpcJsonMarshaller;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Protobuf messages as JSON. Differs from the standard mapping in two points that make clients
+ * simpler: 64-bit integers are numbers instead of strings, and fields with their default value are
+ * present. All integers of the admin API are below 2^53, so JavaScript reads them exactly.
+ */
+public final class JsonMessages implements GrpcJsonMarshaller {
+  private static final JsonFactory JSON =
+      JsonFactory.builder().disable(StreamWriteFeature.AUTO_CLOSE_TARGET).build();
+
+  /** Types whose values the library reads as decimal numbers. */
+  private static final Set<JavaType> NUMBERS =
+      Set.of(JavaType.INT, JavaType.LONG, JavaType.FLOAT, JavaType.DOUBLE, JavaType.ENUM);
+
+  private static final int NUMBER_CHARS_MAX = 100;
+  private static final int EXPONENT_CHARS_MAX = 3;
+
+  public JsonMessages() {}
+
+  @Override
+  public <T> void serializeMessage(Marshaller<T> marshaller, T message, OutputStream out)
+      throws IOException {
+    try (JsonGenerator json = JSON.createGenerator(out)) {
+      write(json, (Message) message);
+    }
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // The prototype has the type of the marshaller.
+  public <T> T deserializeMessage(Marshaller<T> marshaller, InputStream in) throws IOException {
+    Message prototype =
+        (Message)
+            Objects.requireNonNull(((PrototypeMarshaller<T>) marshaller).getMessagePrototype());
+    Message.Builder message = prototype.newBuilderForType();
+    String body = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    try (JsonParser json = JSON.createParser(body)) {
+      json.nextToken();
+      checkNumbers(json, prototype.getDescriptorForType());
+      JsonFormat.parser().merge(body, message);
+    } catch (JsonProcessingException e) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("invalid request: " + e.getOriginalMessage())
+          .asRuntimeException();
+    } catch (InvalidProtocolBufferException e) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("invalid request: " + e.getMessage() + validValues(prototype, e))
+          .asRuntimeException();
+    }
+    return (T) message.build();
+  }
+
+  /**
+   * Checks the numbers of the object at which the parser is (I13). The library computes with them
+   * on the event loop, and needs minutes for a long number or a large exponent, also in quotes.
+   */
+  private static void checkNumbers(JsonParser json, Descriptor type) throws IOException {
+    while (json.nextToken() == JsonToken.FIELD_NAME) {
+      String name = json.currentName();
+      Optional<FieldDescriptor> field =
+          type.getOptions().getMapEntry()
+              ? Optional.of(type.getFields().getLast())
+              : type.getFields().stream()
+                  .filter(each -> each.getJsonName().equals(name) || each.getName().equals(name))
+                  .findFirst();
+      json.nextToken();
+      if (field.isPresent()) {
+        checkValue(json, field.get());
+      } else {
+        json.skipChildren(); // The library refuses the name.
+      }
+    }
+  }
+
+  private static void checkValue(JsonParser json, FieldDescriptor field) throws IOException {
+    JavaType type = field.getJavaType();
+    if (json.hasToken(JsonToken.START_ARRAY)) {
+      // The library takes an array of one element also for a single value.
+      while (json.nextToken() != JsonToken.END_ARRAY) {
+        checkValue(json, field);
+      }
+    } else if (type == JavaType.MESSAGE && json.hasToken(JsonToken.START_OBJECT)) {
+      checkNumbers(json, field.getMessageType());
+    } else if (json.hasToken(JsonToken.START_OBJECT)) {
+      json.skipChildren();
+    } else if (NUMBERS.contains(type) && !isShortNumber(json.getText(), type)) {
+      throw new JsonParseException(
+          json,
+          "%s: expected at most %d characters, and an exponent of at most %d"
+              .formatted(field.getJsonName(), NUMBER_CHARS_MAX, EXPONENT_CHARS_MAX));
+    }
+  }
+
+  private static boolean isShortNumber(String text, JavaType type) {
+    int exponent = type == JavaType.ENUM ? -1 : Math.max(text.indexOf('e'), text.indexOf('E'));
+    return text.length() <= NUMBER_CHARS_MAX
+        && (exponent < 0 || text.length() - exponent - 1 <= EXPONENT_CHARS_MAX);
+  }
+
+  /** Returns the values of the enum that an error names. */
+  private static String validValues(Message prototype, InvalidProtocolBufferException error) {
+    return prototype.getDescriptorForType().getFields().stream()
+        .filter(field -> field.getJavaType() == JavaType.ENUM)
+        .map(FieldDescriptor::getEnumType)
+        .filter(type -> String.valueOf(error.getMessage()).endsWith(" " + type.getFullName()))
+        .findFirst()
+        .map(
+            type ->
+                type.getValues().stream()
+                    .filter(value -> value.getNumber() != 0)
+                    .map(EnumValueDescriptor::getName)
+                    .collect(Collectors.joining(", ", "; valid values are ", "")))
+        .orElse("");
+  }
+
+  /** Writes a message as an object. */
+  public static void write(JsonGenerator json, Message message) throws IOException {
+    json.writeStartObject();
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      if (field.hasPresence() && !message.hasField(field)) {
+        continue;
+      }
+      json.writeFieldName(field.getJsonName());
+      Object value = message.getField(field);
+      if (field.isMapField()) {
+        writeMap(json, (List<?>) value);
+      } else if (field.isRepeated()) {
+        json.writeStartArray();
+        for (Object element : (List<?>) value) {
+          writeValue(json, field, element);
+        }
+        json.writeEndArray();
+      } else {
+        writeValue(json, field, value);
+      }
+    }
+    json.writeEndObject();
+  }
+
+  private static void writeMap(JsonGenerator json, List<?> entries) throws IOException {
+    json.writeStartObject();
+    for (Object entry : entries) {
+      Message pair = (Message) entry;
+      List<FieldDescriptor> fields = pair.getDescriptorForType().getFields();
+      json.writeFieldName(pair.getField(fields.getFirst()).toString());
+      writeValue(json, fields.getLast(), pair.getField(fields.getLast()));
+    }
+    json.writeEndObject();
+  }
+
+  private static void writeValue(JsonGenerator json, FieldDescriptor field, Object value)
+      throws IOException {
+    switch (value) {
+      case Message message -> write(json, message);
+      case String text -> json.writeString(text);
+      case Boolean bool -> json.writeBoolean(bool);
+      case Integer number when isUnsigned(field) ->
+          json.writeNumber(Integer.toUnsignedLong(number));
+      case Integer number -> json.writeNumber(number);
+      case Long number when isUnsigned(field) && number < 0 ->
+          json.writeNumber(new BigInteger(Long.toUnsignedString(number)));
+      case Long number -> json.writeNumber(number);
+      case Double number -> json.writeNumber(number);
+      case Float number -> json.writeNumber(number);
+      case ByteString bytes -> json.writeBinary(bytes.toByteArray());
+      case EnumValueDescriptor constant -> json.writeString(constant.getName());
+      default ->
+          throw new IllegalStateException("no JSON for " + field + " of " + value.getClass());
+    }
+  }
+
+  private static boolean isUnsigned(FieldDescriptor field) {
+    return switch (field.getType()) {
+      case UINT32, UINT64, FIXED32, FIXED64 -> true;
+      default -> false;
+    };
+  }
+}

@@ -1,0 +1,147 @@
+package io.mailraft.ingress.smtp;
+
+import io.mailraft.ingress.smtp.syntax.MailParameters;
+import io.mailraft.ingress.smtp.syntax.Reply;
+import io.mailraft.ingress.smtp.syntax.Verb;
+import io.mailraft.ingress.submission.ClientInfo;
+import io.mailraft.ingress.submission.SenderCheck;
+import io.mailraft.ingress.submission.SubmissionContext;
+import io.mailraft.mail.smtp.SmtpPath;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.policy.hook.HookException;
+import io.mailraft.policy.hook.MessageHook;
+import io.mailraft.queue.model.QueueException;
+import java.util.Optional;
+
+/** MAIL: starts a transaction. */
+final class MailCommand extends SmtpCommand {
+  private static final String FROM = "FROM:";
+
+  MailCommand() {
+    super(Verb.MAIL);
+  }
+
+  @Override
+  void run(SmtpSession session, String argument) {
+    session.excusePipelinedAfterMail();
+    if (session.helo().isEmpty()) {
+      session.refuse(Reply.HELLO_FIRST);
+      return;
+    }
+    if (!session.isClientAllowed()) {
+      session.refuse(Reply.NOT_ALLOWED);
+      return;
+    }
+    if (session.listenerContext().config().auth().required() && session.account().isEmpty()) {
+      session.refuse(Reply.NEEDS_AUTH);
+      return;
+    }
+    if (!session.isAccountCurrent()) {
+      session.reply(Reply.ACCOUNT_CHANGED);
+      return;
+    }
+    if (session.transaction().isPresent()) {
+      session.refuse(Reply.NESTED_MAIL);
+      return;
+    }
+    int start = pathStart(argument, FROM);
+    if (start < 0) {
+      session.refuse(Reply.MAIL_SYNTAX);
+      return;
+    }
+    Optional<SmtpPath> path = SmtpPath.parse(argument, start);
+    if (path.isEmpty()) {
+      session.refuse(Reply.BAD_SENDER);
+      return;
+    }
+    MailParameters parameters = new MailParameters(session.listenerContext().offersAuth());
+    Reply read = parameters.read(argument.substring(path.get().end()));
+    if (read != Reply.OK) {
+      session.refuse(read);
+    } else if (path.get().needsUtf8() && !parameters.smtpUtf8()) {
+      session.reply(Reply.NEEDS_UTF8);
+    } else if (parameters.size() > session.listenerContext().config().maxMessageBytes()) {
+      session.reply(Reply.TOO_LARGE);
+    } else {
+      // Scripts and appliances send names like "root". Postfix completes them, too.
+      String hostname = session.listenerContext().config().hostname();
+      String address = path.get().address();
+      begin(session, path.get().hasDomain() ? address : address + '@' + hostname, parameters);
+    }
+  }
+
+  private static void begin(SmtpSession session, String sender, MailParameters parameters) {
+    // After XCLIENT, no login has checked the address.
+    if (session
+        .account()
+        .filter(known -> !known.limits().allowsClient(session.client()))
+        .isPresent()) {
+      refuse(
+          session,
+          sender,
+          parameters,
+          Reply.of(550, "5.7.1", "The account cannot be used from your address"));
+      return;
+    }
+    try {
+      ClientInfo client = session.clientInfo(parameters.smtpUtf8());
+      SenderCheck.checkSender(client.rights(), sender);
+      session.listenerContext().context().checkAccount(client);
+    } catch (QueueException e) {
+      refuse(session, sender, parameters, Reply.of(e));
+      return;
+    }
+    HookDecision decision;
+    try {
+      decision = decision(session, sender, parameters);
+    } catch (HookException e) {
+      refuse(session, sender, parameters, Reply.of(e.code(), e.enhanced(), e.text()));
+      return;
+    }
+    session.begin(new MailTransaction(sender, parameters, decision, session.heap()));
+    session.reply(Reply.SENDER_OK);
+  }
+
+  private static HookDecision decision(
+      SmtpSession session, String sender, MailParameters parameters) throws HookException {
+    HookDecision decision = session.connectDecision();
+    Optional<MessageHook> hook = session.listenerContext().security().hook();
+    SubmissionContext context = session.listenerContext().context();
+    try (HookChain hooks = context.hooks()) {
+      if (hook.isEmpty() && !hooks.hasSenderHooks()) {
+        return decision;
+      }
+      // Send the replies to earlier pipelined commands before the wait for hooks.
+      session.channel().flush();
+      ClientInfo client = session.clientInfo(parameters.smtpUtf8());
+      if (hook.isPresent()) {
+        decision =
+            decision.with(hook.get().call(client.request(sender)).checked(parameters.smtpUtf8()));
+      }
+      return hooks.sender(
+          client.forHooks(context.listener()), decision.sender().orElse(sender), decision);
+    }
+  }
+
+  private static void refuse(
+      SmtpSession session, String sender, MailParameters parameters, Reply reply) {
+    session.logRefusal(parameters.smtpUtf8(), sender, 0, reply);
+    session.reply(reply);
+  }
+
+  /**
+   * Returns the position of the path after the keyword and optional spaces; -1 if the argument does
+   * not start with the keyword.
+   */
+  static int pathStart(String argument, String keyword) {
+    if (!argument.regionMatches(true, 0, keyword, 0, keyword.length())) {
+      return -1;
+    }
+    int start = keyword.length();
+    while (start < argument.length() && argument.charAt(start) == ' ') {
+      start++;
+    }
+    return start;
+  }
+}

@@ -1,0 +1,109 @@
+package io.mailraft.ingress.smtp;
+
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.ingress.smtp.syntax.RcptParameters;
+import io.mailraft.ingress.smtp.syntax.Reply;
+import io.mailraft.ingress.smtp.syntax.Verb;
+import io.mailraft.mail.smtp.SmtpPath;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.policy.hook.HookException;
+import java.util.Optional;
+
+/** RCPT: adds a recipient to the transaction. */
+final class RcptCommand extends SmtpCommand {
+  private static final String TO = "TO:";
+
+  /** The only recipient that is valid without a domain (RFC 5321 4.5.1). */
+  private static final String POSTMASTER = "postmaster";
+
+  RcptCommand() {
+    super(Verb.RCPT);
+  }
+
+  @Override
+  void run(SmtpSession session, String argument) {
+    Optional<MailTransaction> open = session.transaction();
+    if (open.isEmpty()) {
+      session.refuseWithoutMail(Reply.MAIL_FIRST);
+      return;
+    }
+    MailTransaction transaction = open.get();
+    if (transaction.receiver().isPresent()) {
+      session.refuse(Reply.BDAT_BEGUN);
+      return;
+    }
+    int start = MailCommand.pathStart(argument, TO);
+    if (start < 0) {
+      session.refuse(Reply.RCPT_SYNTAX);
+      return;
+    }
+    session.reply(recipient(session, transaction, argument, start));
+  }
+
+  /**
+   * Adds the recipient and returns the reply. Invalid addresses do not count as bad commands,
+   * because a long recipient list can contain many.
+   */
+  private static Reply recipient(
+      SmtpSession session, MailTransaction transaction, String argument, int start) {
+    Optional<SmtpPath> parsed = SmtpPath.parse(argument, start);
+    if (parsed.isEmpty() || parsed.get().address().isEmpty()) {
+      return Reply.BAD_RECIPIENT;
+    }
+    RcptParameters parameters = new RcptParameters();
+    Reply read = parameters.read(argument.substring(parsed.get().end()), transaction.smtpUtf8());
+    if (read != Reply.OK) {
+      return read;
+    }
+    Optional<SmtpPath> withDomain =
+        parsed
+            .filter(path -> !path.hasDomain() && AsciiCase.equal(path.address(), POSTMASTER))
+            .flatMap(_ -> SmtpPath.parse(session.listenerContext().config().postmaster(), 0))
+            .or(() -> parsed.filter(SmtpPath::hasDomain));
+    if (withDomain.isEmpty()) {
+      return Reply.NO_DOMAIN;
+    }
+    SmtpPath path = withDomain.get();
+    if (path.needsUtf8() && !transaction.smtpUtf8()) {
+      return Reply.NEEDS_UTF8;
+    }
+    if (transaction.acceptedRecipients() >= session.listenerContext().config().maxRecipients()
+        || transaction.full()) {
+      return Reply.TOO_MANY_RECIPIENTS;
+    }
+    Optional<String> domain = session.listenerContext().domains().domainOf(path.address());
+    if (domain.isEmpty()) {
+      return Reply.BAD_DOMAIN;
+    }
+    Optional<RecipientDomains.Refusal> refusal =
+        session.listenerContext().domains().refusal(path.address(), session.client());
+    if (refusal.isPresent()) {
+      RecipientDomains.Refusal sent =
+          refusal.get().forged() && !session.countForgedAddress()
+              ? RecipientDomains.Refusal.TOO_MANY_FORGED
+              : refusal.get();
+      return Reply.of(sent.code(), sent.enhanced(), sent.text());
+    }
+    HookDecision decision = HookDecision.NONE;
+    try (HookChain hooks = session.listenerContext().context().hooks()) {
+      if (hooks.hasRecipientHooks()) {
+        session.channel().flush();
+        decision =
+            hooks.recipient(
+                session
+                    .clientInfo(transaction.smtpUtf8())
+                    .forHooks(session.listenerContext().context().listener()),
+                transaction.sender(),
+                path.address());
+      }
+    } catch (HookException e) {
+      return Reply.of(e.code(), e.enhanced(), e.text());
+    }
+    return switch (transaction.add(path, domain.get(), parameters, decision)) {
+      case TAKEN -> Reply.RECIPIENT_OK;
+      case NOT_NOW -> Reply.BUSY;
+      case NEVER -> Reply.TOO_MANY_RECIPIENTS;
+    };
+  }
+}

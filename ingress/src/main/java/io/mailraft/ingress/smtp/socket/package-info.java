@@ -1,0 +1,5 @@
+/** Socket of an SMTP client: timeouts, TLS and the PROXY protocol. */
+@NullMarked
+package io.mailraft.ingress.smtp.socket;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,68 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.config.value.HostNames;
+import io.mailraft.plugin.Client;
+import io.mailraft.policy.hook.HookRequest;
+import io.mailraft.queue.model.MessageOwner;
+import java.net.InetAddress;
+
+/**
+ * Client that submits a message.
+ *
+ * @param origin IP address of the client
+ * @param name DNS name of the client, if a proxy has sent it; otherwise empty
+ * @param helo client's name from EHLO or HELO
+ * @param protocol protocol name, such as ESMTPSA or HTTP
+ * @param user authenticated account or named user in the form of {@link
+ *     io.mailraft.queue.model.MessageOwner}; empty if none
+ * @param tls TLS version and cipher; empty without TLS
+ * @param trusted whether the client may select the zone with X-Sending-Zone
+ * @param rights rights and limits of the account, or of clients without one
+ */
+public record ClientInfo(
+    InetAddress origin,
+    String name,
+    String helo,
+    String protocol,
+    String user,
+    String tls,
+    boolean trusted,
+    SenderRights rights) {
+
+  /** Returns the client's address as text. */
+  String originText() {
+    return HostNames.addressText(origin);
+  }
+
+  /** Returns the client's name, or its address in brackets. No name is looked up in DNS. */
+  String originHost() {
+    return name.isEmpty() ? "[" + originText() + "]" : name;
+  }
+
+  /**
+   * Returns the entry of the message log for a refused message.
+   *
+   * @param sender reverse path; empty if it is null or unknown
+   * @param recipients number of recipients; 0 if unknown
+   * @param reply reply to the client
+   */
+  public MessageLog.Refused refused(String listener, String sender, int recipients, String reply) {
+    return new MessageLog.Refused(
+        listener, protocol, originText(), MessageOwner.userName(user), sender, recipients, reply);
+  }
+
+  /** Returns the client in the form for plugins. */
+  public Client forHooks(String listener) {
+    return new Client(listener, origin, protocol, helo, MessageOwner.userName(user), tls);
+  }
+
+  /**
+   * Returns the request for the message hook.
+   *
+   * @param sender reverse path from the client
+   */
+  public HookRequest request(String sender) {
+    return new HookRequest(
+        sender, originText(), originHost(), helo, protocol, MessageOwner.userName(user));
+  }
+}

@@ -1,0 +1,49 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.config.value.MimeLimits;
+
+/** Thrown if the content of a message exceeds a limit. */
+public final class InvalidContentException extends Exception {
+  private static final long serialVersionUID = 1L;
+
+  /** Kind of limit. */
+  public enum Fault {
+    /** The message is larger than the limit. */
+    TOO_LARGE("the message is too large"),
+    /** The header section is larger than the limit. */
+    HEADER_TOO_LARGE("the header section is too large"),
+    /** The header section has too many fields. */
+    TOO_MANY_FIELDS("the header section has more than " + MimeLimits.FIELDS_MAX + " fields"),
+    /** A field that must be parsed is too long. */
+    FIELD_TOO_LONG(
+        "From, Content-Type or Content-Transfer-Encoding is longer than "
+            + MimeLimits.PARSED_FIELD_BYTES_MAX
+            + " bytes"),
+    /** The message has more Received fields than allowed, which indicates a mail loop. */
+    MAIL_LOOP("too many Received fields, mail loop"),
+    /** The message has more than one From field (RFC 5322 3.6). */
+    SEVERAL_FROM_FIELDS("the message has more than one From field"),
+    /** X-Mailraft-Tag has too many tags, or a tag that is too long. */
+    INVALID_TAGS(
+        "a message can have at most %d tags (X-Mailraft-Tag) with up to %d characters"
+            .formatted(SubmissionOptions.TAGS_MAX, SubmissionOptions.TAG_CHARS_MAX));
+
+    private final String text;
+
+    Fault(String text) {
+      this.text = text;
+    }
+  }
+
+  private final Fault fault;
+
+  InvalidContentException(Fault fault) {
+    super(fault.text);
+    this.fault = fault;
+  }
+
+  /** Returns the limit that the content exceeds. */
+  public Fault fault() {
+    return fault;
+  }
+}

@@ -1,0 +1,160 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.Outcome;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/** Message log: one line with the message id for each event of a message. Never blocks. */
+public final class MessageLog {
+  private static final Logger LOG = LoggerFactory.getLogger(LogConfig.MESSAGES);
+  private static final Logger SUBJECTS = LoggerFactory.getLogger(LogConfig.SUBJECTS);
+
+  /** Limit of zones in the line of an accepted message. */
+  private static final int ZONES_MAX = 10;
+
+  private MessageLog() {}
+
+  /**
+   * Logs an accepted message.
+   *
+   * @param took time from the end of the content to the commit
+   */
+  public static void accepted(
+      MessageId id, Envelope envelope, List<Recipient> recipients, long bytes, Duration took) {
+    if (!LOG.isInfoEnabled()) {
+      return;
+    }
+    LoggingEventBuilder line =
+        LOG.atInfo()
+            .addKeyValue("id", id.toString())
+            .addKeyValue("node", envelope.getNode())
+            .addKeyValue("listener", envelope.getListener())
+            .addKeyValue("protocol", envelope.getProtocol())
+            .addKeyValue("origin", envelope.getOrigin())
+            .addKeyValue("from", envelope.getSender())
+            .addKeyValue("recipients", recipients.size())
+            .addKeyValue("zone", zones(recipients))
+            .addKeyValue("bytes", bytes)
+            .addKeyValue("seconds", seconds(took));
+    if (!envelope.getUser().isEmpty()) {
+      line = line.addKeyValue("user", MessageOwner.userName(envelope));
+    }
+    if (SUBJECTS.isInfoEnabled()) {
+      line = line.addKeyValue("subject", envelope.getSubject());
+    }
+    line.log("accepted");
+  }
+
+  /**
+   * Message that was refused.
+   *
+   * @param listener name of the listener
+   * @param protocol protocol of the client, such as ESMTPSA or HTTP
+   * @param origin IP address of the client
+   * @param user authenticated account; empty if none
+   * @param sender reverse path; empty if it is null or unknown
+   * @param recipients number of recipients; 0 if unknown
+   * @param reply reply to the client
+   */
+  public record Refused(
+      String listener,
+      String protocol,
+      String origin,
+      String user,
+      String sender,
+      int recipients,
+      String reply) {}
+
+  /** Logs a message that was refused, whether by its content, by a hook or by the queue. */
+  public static void refused(Refused message) {
+    if (!LOG.isInfoEnabled()) {
+      return;
+    }
+    LoggingEventBuilder line =
+        LOG.atInfo()
+            .addKeyValue("listener", message.listener())
+            .addKeyValue("protocol", message.protocol())
+            .addKeyValue("origin", message.origin())
+            .addKeyValue("from", message.sender())
+            .addKeyValue("recipients", message.recipients());
+    if (!message.user().isEmpty()) {
+      line = line.addKeyValue("user", message.user());
+    }
+    line.addKeyValue("reply", message.reply()).log("refused");
+  }
+
+  private static String zones(List<Recipient> recipients) {
+    if (recipients.size() == 1) {
+      return recipients.getFirst().getZone();
+    }
+    Set<String> zones = new LinkedHashSet<>();
+    for (Recipient recipient : recipients) {
+      if (zones.size() < ZONES_MAX) {
+        zones.add(recipient.getZone());
+      }
+    }
+    return String.join(",", zones);
+  }
+
+  /** Logs the outcome of an attempt. */
+  public static void attempted(Outcome outcome, Duration took) {
+    if (!LOG.isInfoEnabled()) {
+      return;
+    }
+    Claim claim = outcome.claim();
+    LoggingEventBuilder line =
+        LOG.atInfo()
+            .addKeyValue("id", claim.messageId())
+            .addKeyValue("seq", claim.seq())
+            .addKeyValue("zone", claim.zone())
+            .addKeyValue("domain", claim.domain());
+    line =
+        switch (outcome) {
+          case Outcome.Delivered end -> addRoute(line, claim, end.source(), end.host(), took);
+          case Outcome.Deferred end -> {
+            LoggingEventBuilder deferred =
+                addRoute(line, claim, end.source(), end.host(), took)
+                    .addKeyValue("again", seconds(end.delay()))
+                    .addKeyValue("category", end.category().id());
+            yield end.nextZone().map(zone -> deferred.addKeyValue("next", zone)).orElse(deferred);
+          }
+          case Outcome.Bounced end ->
+              addRoute(line, claim, end.source(), end.host(), took)
+                  .addKeyValue("category", end.category().id());
+          case Outcome.Expired end ->
+              addRoute(line, claim, end.source(), end.host(), took)
+                  .addKeyValue("category", end.category().id());
+          case Outcome.Returned returned -> line;
+        };
+    line.addKeyValue("reply", outcome.reply()).log(word(outcome));
+  }
+
+  private static LoggingEventBuilder addRoute(
+      LoggingEventBuilder line, Claim claim, String source, String host, Duration took) {
+    return line.addKeyValue("attempt", claim.attempts() + 1)
+        .addKeyValue("source", source)
+        .addKeyValue("host", host)
+        .addKeyValue("seconds", seconds(took));
+  }
+
+  private static String word(Outcome outcome) {
+    return outcome.getClass().getSimpleName().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns seconds with millisecond precision. */
+  private static double seconds(Duration took) {
+    return took.toMillis() / 1e3;
+  }
+}

@@ -1,0 +1,111 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.api.log.Recipient;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.policy.hook.HookException;
+import io.mailraft.policy.hook.HookMessage;
+import io.mailraft.policy.hook.RecipientAddress;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.router.MessageRouter;
+import io.mailraft.router.RoutingHeaders;
+import io.mailraft.router.RoutingInput;
+import io.mailraft.router.SkippedZone;
+import io.mailraft.router.ZoneDecision;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Choice of the zone for each recipient of one message. */
+final class RecipientRoutes {
+  private final SubmissionContext context;
+  private final ClientInfo client;
+  private final RoutingHeaders headers;
+  private final String sender;
+  private final HookDecision decision;
+  private final RoutingInput input;
+  private final MessageRouter router;
+  private final Set<SkippedZone> skipped = new LinkedHashSet<>();
+
+  /**
+   * @param sender reverse path without brackets
+   * @param decision decision of hooks about the whole message
+   */
+  RecipientRoutes(
+      SubmissionContext context,
+      ClientInfo client,
+      RoutingHeaders headers,
+      String sender,
+      HookDecision decision) {
+    this.context = context;
+    this.client = client;
+    this.headers = headers;
+    this.sender = sender;
+    this.decision = decision;
+    this.input = input(decision);
+    this.router = context.zones().route(input);
+  }
+
+  private RoutingInput input(HookDecision by) {
+    return by.submission(headers, sender, client.origin(), client.trusted());
+  }
+
+  /** Returns the properties of the message for routing. */
+  RoutingInput input() {
+    return input;
+  }
+
+  /** Returns the zones that were named for the message, but not used. */
+  Set<SkippedZone> skipped() {
+    return skipped;
+  }
+
+  /**
+   * Returns the recipients as they are stored.
+   *
+   * @param hooks hooks for the zone of each recipient
+   * @param inspected message for these hooks; empty if there are none
+   * @throws QueueException if the account cannot use a zone
+   * @throws HookException if a hook refuses the message
+   */
+  List<Recipient> recipients(
+      List<RecipientAddress> addresses, HookChain hooks, Optional<HookMessage> inspected)
+      throws QueueException, HookException {
+    List<Recipient> recipients = new ArrayList<>(addresses.size());
+    for (RecipientAddress address : addresses) {
+      HookDecision own = address.decision();
+      ZoneDecision zone = zone(address, own);
+      if (inspected.isPresent() && hooks.hasRoutingHooks()) {
+        own = hooks.route(inspected.get(), address.address(), zone.zone(), own);
+        zone = zone(address, own);
+      }
+      skipped.addAll(zone.refused());
+      if (!client.rights().limits().allowsZone(zone.zone())) {
+        throw SenderCheck.forbidden(
+            "The account cannot use the zone " + zone.zone() + " of this message");
+      }
+      Recipient.Builder recipient =
+          Recipient.newBuilder()
+              .setSeq(recipients.size() + 1)
+              .setAddress(address.address())
+              .setDomain(address.domain())
+              .setZone(zone.zone())
+              .setNotify(address.conditions())
+              .setOriginal(address.originalRecipient());
+      own.hold().or(decision::hold).ifPresent(recipient::setHeld);
+      own.discard().or(decision::discard).ifPresent(recipient::setDiscarded);
+      own.defer()
+          .ifPresent(
+              delay -> recipient.setSendAtMillis(context.clock().millis() + delay.toMillis()));
+      recipients.add(recipient.build());
+    }
+    return recipients;
+  }
+
+  private ZoneDecision zone(RecipientAddress address, HookDecision own) {
+    return (own.zone().isPresent() ? context.zones().route(input(own)) : router)
+        .decide(address.domain());
+  }
+}

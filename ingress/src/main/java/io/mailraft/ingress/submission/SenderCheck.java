@@ -1,0 +1,68 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.mail.header.FromDomain;
+import io.mailraft.mail.header.ParsedHeaders;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.router.EmailAddresses;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Check of a client's right to send, and of the sender domains that it has used (I12). {@link
+ * IncomingMessage} runs it for all submissions, before hooks change the message.
+ */
+public final class SenderCheck {
+  private SenderCheck() {}
+
+  /**
+   * Checks the right to send and the envelope sender. Listeners can call this method to refuse a
+   * client before the content.
+   *
+   * @param sender reverse path without brackets; the null sender has no domain
+   * @throws QueueException with the reason {@code FORBIDDEN} if the client cannot use the sender
+   */
+  public static void checkSender(SenderRights rights, String sender) throws QueueException {
+    if (!rights.maySend()) {
+      throw forbidden("The account does not have the right to send mail");
+    }
+    if (!sender.isEmpty()) {
+      checkDomain(rights, EmailAddresses.domainOf(sender).orElse(""), "MAIL FROM");
+    }
+  }
+
+  /**
+   * Checks the right to send and all sender domains of a message.
+   *
+   * @throws QueueException with the reason {@code FORBIDDEN} if one of them is not allowed
+   */
+  static void check(SenderRights rights, String sender, ParsedHeaders headers)
+      throws QueueException {
+    checkSender(rights, sender);
+    if (!rights.limits().anyDomain()) {
+      for (String domain : fromDomains(headers)) {
+        checkDomain(rights, domain, "From field");
+      }
+    }
+  }
+
+  /** Returns the domains of all addresses in From. An empty text stands for invalid ones. */
+  static Set<String> fromDomains(ParsedHeaders headers) {
+    Set<String> domains = new LinkedHashSet<>();
+    headers.values("from").forEach(field -> domains.addAll(FromDomain.all(field)));
+    return domains;
+  }
+
+  private static void checkDomain(SenderRights rights, String domain, String place)
+      throws QueueException {
+    Optional<String> problem = rights.problem(domain);
+    if (problem.isPresent()) {
+      throw forbidden(problem.get() + " (" + place + ")");
+    }
+  }
+
+  static QueueException forbidden(String text) {
+    return new QueueException(Reason.FORBIDDEN, text, text);
+  }
+}

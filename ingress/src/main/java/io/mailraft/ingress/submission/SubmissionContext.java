@@ -1,0 +1,173 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.config.feedback.NotificationSettings;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.submit.MessageSubmission;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Objects and limits that all submissions of one listener share. Thread-safe. */
+public final class SubmissionContext {
+  private final String listener;
+  private final SmtpConfig limits;
+  private final boolean hideClientAddress;
+  private final boolean scheduleByDate;
+  private final String node;
+  private final MessageSubmission uploads;
+  private final ZoneChooser zones;
+  private final InstantSource clock;
+  private final HeapBudget heap;
+  private final Supplier<HookChain> hooks;
+  private final IdempotencyLocks idempotencyLocks = new IdempotencyLocks();
+
+  /**
+   * @param listener name of the listener in envelopes
+   * @param limits size limits of messages
+   * @param hideClientAddress whether the Received header omits address and names of the client
+   * @param scheduleByDate whether a message with a Date in the future is sent at that time
+   * @param node name of this node
+   * @param uploads queue for messages
+   * @param zones chooses the zones of recipients
+   * @param clock clock for Date fields and the time of acceptance
+   * @param heap memory budget for messages that are being received
+   * @param hooks returns the current hooks, which the caller closes
+   */
+  public SubmissionContext(
+      String listener,
+      SmtpConfig limits,
+      boolean hideClientAddress,
+      boolean scheduleByDate,
+      String node,
+      MessageSubmission uploads,
+      ZoneChooser zones,
+      InstantSource clock,
+      HeapBudget heap,
+      Supplier<HookChain> hooks) {
+    this.listener = listener;
+    this.limits = limits;
+    this.hideClientAddress = hideClientAddress;
+    this.scheduleByDate = scheduleByDate;
+    this.node = node;
+    this.uploads = uploads;
+    this.zones = zones;
+    this.clock = clock;
+    this.heap = heap;
+    this.hooks = hooks;
+  }
+
+  /** Creates a context without hooks, for messages of the node itself. */
+  public SubmissionContext(
+      String listener,
+      SmtpConfig limits,
+      boolean hideClientAddress,
+      boolean scheduleByDate,
+      String node,
+      MessageSubmission uploads,
+      ZoneChooser zones,
+      InstantSource clock,
+      HeapBudget heap) {
+    this(
+        listener,
+        limits,
+        hideClientAddress,
+        scheduleByDate,
+        node,
+        uploads,
+        zones,
+        clock,
+        heap,
+        () -> HookChain.NONE);
+  }
+
+  /** Returns the current hooks. The caller closes them after the last call. */
+  public HookChain hooks() {
+    return hooks.get();
+  }
+
+  /** Returns the size limits of messages. */
+  public SmtpConfig limits() {
+    return limits;
+  }
+
+  /** Returns the clock for Date fields and the time of acceptance. */
+  public InstantSource clock() {
+    return clock;
+  }
+
+  /**
+   * Returns the memory budget for header sections, recipients and requests that are being received.
+   */
+  public HeapBudget heap() {
+    return heap;
+  }
+
+  /**
+   * Checks that a client may send now. Called before the content of a message is received.
+   *
+   * @throws QueueException with the reason {@code SUSPENDED} if the client's account is suspended
+   */
+  public void checkAccount(ClientInfo client) throws QueueException {
+    uploads.checkAccount(MessageOwner.userName(client.user()));
+  }
+
+  /**
+   * Returns the message of an earlier request with the same idempotency key, if this node has
+   * already applied it.
+   *
+   * @throws QueueException with the reason {@code KEY_USED} if the key belongs to a different
+   *     request
+   */
+  public Optional<MessageId> known(SubmissionOptions options) throws QueueException {
+    return options.key().isPresent()
+        ? uploads.findByIdempotencyKey(options.key().get())
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the conditions of notifications for recipients without their own (RFC 3461), like
+   * FAILURE,DELAY; empty if there are none.
+   *
+   * @param automatic whether the message was sent by a program, which a delay does not concern
+   */
+  String conditions(boolean automatic) {
+    return uploads.notificationReasons().stream()
+        .filter(reason -> !automatic || reason == NotificationSettings.Reason.FAILURE)
+        .map(Enum::name)
+        .collect(Collectors.joining(","));
+  }
+
+  public String listener() {
+    return listener;
+  }
+
+  boolean hideClientAddress() {
+    return hideClientAddress;
+  }
+
+  boolean scheduleByDate() {
+    return scheduleByDate;
+  }
+
+  String node() {
+    return node;
+  }
+
+  MessageSubmission uploads() {
+    return uploads;
+  }
+
+  ZoneChooser zones() {
+    return zones;
+  }
+
+  IdempotencyLocks idempotencyLocks() {
+    return idempotencyLocks;
+  }
+}

@@ -1,0 +1,122 @@
+package io.mailraft.ingress.smtp;
+
+import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.policy.hook.MessageHook;
+import io.mailraft.security.account.AccessFixtures;
+import io.mailraft.security.auth.Authenticator;
+import io.mailraft.security.auth.FileWatcher;
+import io.mailraft.security.auth.HookServer;
+import io.mailraft.security.auth.TlsIdentity;
+import io.mailraft.testkit.PeerCertificate;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Base64;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Accounts, hooks and certificates for tests of a listener. */
+final class AccessRun {
+  static final String PASSWORD = "s3cret";
+
+  /** PLAIN response with the credentials of alice. */
+  static final String ALICE = plain("", "alice", PASSWORD);
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  final FileWatcher follower = new FileWatcher();
+  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+  private final Path directory;
+  Optional<Authenticator> authenticator = Optional.empty();
+  Optional<TlsIdentity> identity = Optional.empty();
+  Optional<MessageHook> hook = Optional.empty();
+  Optional<PeerCertificate> certificate = Optional.empty();
+
+  AccessRun(Path directory) {
+    this.directory = directory;
+    open.push(follower);
+  }
+
+  static String base64(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  static String plain(String as, String name, String password) {
+    return base64(as + '\0' + name + '\0' + password);
+  }
+
+  /** Adds a users file with the accounts alice and boss. boss has the right trustRouting. */
+  AccessRun withUsers() throws IOException {
+    Path users = directory.resolve("users");
+    AccessFixtures.add(users, "alice", PASSWORD);
+    AccessFixtures.addTrusted(users, "boss", PASSWORD);
+    return with(
+        AccessFixtures.authenticator(
+            AccessFixtures.access(Optional.of(users), Optional.empty()),
+            follower,
+            System::nanoTime));
+  }
+
+  /** Adds an authentication hook. */
+  AccessRun withHook(HookServer server, Duration timeout) throws IOException {
+    return with(
+        AccessFixtures.authenticator(
+            AccessFixtures.access(Optional.empty(), Optional.of(server.config("/", timeout))),
+            follower,
+            System::nanoTime));
+  }
+
+  private AccessRun with(Authenticator made) {
+    open.push(made);
+    authenticator = Optional.of(made);
+    return this;
+  }
+
+  AccessRun withTls() throws IOException {
+    PeerCertificate made = AccessFixtures.certificate(directory.resolve("tls"));
+    certificate = Optional.of(made);
+    identity = Optional.of(new TlsIdentity(AccessFixtures.pem(made), follower));
+    return this;
+  }
+
+  /** Adds a message hook. */
+  AccessRun withConfig(HookServer server) {
+    MessageHook made =
+        new MessageHook(server.config("/config", TIMEOUT), _ -> Optional.empty(), order -> order);
+    open.push(made);
+    hook = Optional.of(made);
+    return this;
+  }
+
+  HookServer server(HookServer.Answer answer) throws IOException {
+    HookServer server = new HookServer(answer);
+    open.push(server);
+    return server;
+  }
+
+  Listener listen(ListenerAuth auth) throws IOException {
+    return listen(auth, settings -> {});
+  }
+
+  Listener listen(ListenerAuth auth, Consumer<Settings> more) throws IOException {
+    Listener listener =
+        new Listener(
+            settings -> {
+              settings.auth = auth;
+              settings.security = new ListenerSecurity(authenticator, identity, hook);
+              more.accept(settings);
+            });
+    open.push(listener);
+    return listener;
+  }
+
+  void close() throws Exception {
+    while (!open.isEmpty()) {
+      open.pop().close();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.mailraft.ingress.smtp;
+
+import io.mailraft.config.value.HostPort;
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.policy.hook.HookChain;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/**
+ * Listener with a queue that discards all messages, for load from another process: {@code
+ * smtp-source -s 20 -l 2048 host:port}.
+ */
+final class LoadTarget {
+  private LoadTarget() {}
+
+  public static void main(String[] arguments) throws IOException, InterruptedException {
+    Settings settings = new Settings();
+    settings.maxMessageBytes = 1L << 33;
+    settings.listen = HostPort.parse(arguments.length > 0 ? arguments[0] : "127.0.0.1:2525");
+    try (SmtpListener door =
+        new SmtpListener(
+            settings.config(),
+            new MemoryUploads(false),
+            submission -> domain -> Listener.zone("default"),
+            recipient -> Optional.of(recipient.substring(recipient.lastIndexOf('@') + 1)),
+            "n1",
+            InstantSource.system(),
+            new RecordedEvents(false),
+            ListenerSecurity.NONE,
+            HeapBudget.ofHeap(),
+            () -> HookChain.NONE,
+            Integer.MAX_VALUE)) {
+      door.start();
+      Thread.currentThread().join();
+    }
+  }
+}

@@ -1,0 +1,74 @@
+package io.mailraft.mail.address;
+
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.smtp.SmtpPath;
+import io.mailraft.router.EmailAddresses;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Mail address with an optional display name.
+ *
+ * @param name display name; empty if there is none
+ * @param address address as it is written in header and envelope. The domain is an A-label, unless
+ *     the local part requires SMTPUTF8 anyway.
+ * @param domain normalized domain, by which the queue groups deliveries
+ */
+public record Mailbox(String name, String address, String domain) implements NamedAddress {
+  private static final int NAME_CHARS_MAX = 1_000;
+  private static final int ADDRESS_CHARS_MAX = 400;
+
+  /**
+   * Creates a mailbox after checking its address (RFC 5321 4.1.2, RFC 6531 3.3).
+   *
+   * @param path source of the address, for the error message
+   * @throws JsonInputException if the address cannot receive mail, or a part of it is not allowed
+   *     in a header
+   */
+  public static Mailbox of(String path, String name, String address) throws JsonInputException {
+    String displayName = HeaderEncoder.text(path, name, NAME_CHARS_MAX).strip();
+    HeaderEncoder.check(path, address, ADDRESS_CHARS_MAX);
+    Optional<SmtpPath> parsed = SmtpPath.parse("<" + address + ">", 0);
+    if (address.isEmpty()
+        || address.startsWith("@")
+        || parsed.isEmpty()
+        || parsed.get().end() != address.length() + 2
+        || !parsed.get().hasDomain()) {
+      throw JsonInputException.field(
+          path, JsonInputException.quoted(address) + " is not an address such as user@example.com");
+    }
+    SmtpPath smtpPath = parsed.get();
+    String domain =
+        EmailAddresses.domainOf(smtpPath.address())
+            .orElseThrow(
+                () ->
+                    JsonInputException.field(
+                        path,
+                        JsonInputException.quoted(address)
+                            + " has a domain that cannot receive mail"));
+    boolean utf8 = smtpPath.localPart().chars().anyMatch(c -> c > 0x7e);
+    return new Mailbox(
+        displayName, utf8 ? smtpPath.address() : smtpPath.localPart() + '@' + domain, domain);
+  }
+
+  /** Returns whether the address requires SMTPUTF8 (RFC 6531). */
+  public boolean needsUtf8() {
+    return address.chars().anyMatch(c -> c > 0x7e);
+  }
+
+  @Override
+  public String header() throws JsonInputException {
+    return name.isEmpty() ? addressOnly() : HeaderEncoder.phrase(name) + " <" + address + ">";
+  }
+
+  /** Returns the address without a name, in brackets if it contains special characters. */
+  private String addressOnly() {
+    boolean plain = address.chars().noneMatch(c -> "\"(),:;<>[\\] ".indexOf(c) >= 0);
+    return plain ? address : "<" + address + ">";
+  }
+
+  @Override
+  public List<Mailbox> mailboxes() {
+    return List.of(this);
+  }
+}

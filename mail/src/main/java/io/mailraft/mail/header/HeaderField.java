@@ -1,0 +1,93 @@
+package io.mailraft.mail.header;
+
+import com.google.re2j.Pattern;
+import io.mailraft.config.value.TextForm;
+import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.address.HeaderEncoder;
+import java.util.Locale;
+import java.util.Set;
+
+/**
+ * Header field that the client specified.
+ *
+ * @param path JSON path of the field
+ * @param name name as specified
+ * @param value text without line breaks
+ * @param prepared whether the value is already encoded and written unchanged if it is ASCII
+ */
+public record HeaderField(String path, String name, String value, boolean prepared) {
+  public static final int VALUE_CHARS_MAX = 16_000;
+  private static final TextForm NAME = TextForm.of("!-9;-~", 1, 100);
+
+  /** Fields with URLs, ids or other syntax, which encoded words would destroy (RFC 2047 5). */
+  private static final Pattern STRUCTURED =
+      Pattern.compile(
+          "(arc|dkim|list|original|resent)-.*|.*-(id|to|url)|authentication-results|auto-submitted"
+              + "|autocrypt|bimi-selector|precedence|received|references|return-path|tls-required"
+              + "|x-report-abuse|x-smtpapi",
+          Pattern.CASE_INSENSITIVE);
+
+  /** Start of a URL, an id or a JSON document, in any other field. */
+  private static final Pattern STRUCTURED_VALUE =
+      Pattern.compile("[<{\\[]|[a-z][a-z0-9+.-]{1,20}://|mailto:", Pattern.CASE_INSENSITIVE);
+
+  /** Fields that are generated from the structure of the message. */
+  private static final Set<String> GENERATED =
+      Set.of("content-type", "content-transfer-encoding", "content-disposition", "content-id");
+
+  /**
+   * Creates a field after checking its name and value.
+   *
+   * @throws JsonInputException if the name is invalid (RFC 5322 2.2) or belongs to a generated
+   *     field
+   */
+  public static HeaderField of(String path, String name, String value, boolean prepared)
+      throws JsonInputException {
+    if (GENERATED.contains(name.toLowerCase(Locale.ROOT))) {
+      throw JsonInputException.field(
+          path,
+          "the header "
+              + name
+              + " is generated; use contentType, contentDisposition, cid or encoding");
+    }
+    return ofPart(path, name, value, prepared);
+  }
+
+  /**
+   * Creates a field of a part, which can also describe the part.
+   *
+   * @throws JsonInputException if the name is invalid (RFC 5322 2.2)
+   */
+  public static HeaderField ofPart(String path, String name, String value, boolean prepared)
+      throws JsonInputException {
+    return checked(path, name, value, prepared, VALUE_CHARS_MAX);
+  }
+
+  /** Creates a field like {@link #ofPart}, with another limit for the value. */
+  static HeaderField checked(String path, String name, String value, boolean prepared, int maxChars)
+      throws JsonInputException {
+    if (!NAME.matches(name)) {
+      throw JsonInputException.field(
+          path,
+          JsonInputException.quoted(name)
+              + " is not a header name; use 1 to 100 visible ASCII characters without ':'");
+    }
+    String text = HeaderEncoder.text(path, value, maxChars).strip();
+    return new HeaderField(path, name, text, prepared);
+  }
+
+  /** Returns the name in lower case. */
+  public String lowerCaseName() {
+    return name.toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns the encoded value, not folded. */
+  public String encoded() {
+    if (HeaderEncoder.isAscii(value) && (prepared || !HeaderEncoder.hasUnfoldableText(value))) {
+      return value;
+    }
+    return STRUCTURED.matcher(name).matches() || STRUCTURED_VALUE.matcher(value).lookingAt()
+        ? HeaderEncoder.structured(value)
+        : HeaderEncoder.unstructured(value);
+  }
+}

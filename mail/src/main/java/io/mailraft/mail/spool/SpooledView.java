@@ -1,0 +1,71 @@
+package io.mailraft.mail.spool;
+
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.Objects;
+
+/**
+ * View of the content of a complete {@link SpoolFile} for threads that can be interrupted. An
+ * interrupt during a read from the file itself would close the file for everybody. The view stays
+ * valid after the spool file was closed.
+ */
+public final class SpooledView {
+  private final MemorySegment head;
+  private final byte[] tail;
+  private final int tailBytes;
+
+  /**
+   * @param head mapped part that is on disk
+   * @param tail buffer with the rest, which nobody changes any more
+   */
+  SpooledView(MemorySegment head, byte[] tail, int tailBytes) {
+    this.head = head;
+    this.tail = tail;
+    this.tailBytes = tailBytes;
+  }
+
+  /** Returns the size in bytes. */
+  public long size() {
+    return head.byteSize() + tailBytes;
+  }
+
+  /** Returns a new stream of the whole content. */
+  public InputStream open() {
+    InputStream rest = new ByteArrayInputStream(tail, 0, tailBytes);
+    return head.byteSize() == 0 ? rest : new SequenceInputStream(new Mapped(head), rest);
+  }
+
+  private static final class Mapped extends InputStream {
+    private final MemorySegment content;
+    private long position;
+
+    Mapped(MemorySegment content) {
+      this.content = content;
+    }
+
+    @Override
+    public int read() {
+      return position == content.byteSize()
+          ? -1
+          : content.get(ValueLayout.JAVA_BYTE, position++) & 0xff;
+    }
+
+    @Override
+    public int read(byte[] to, int offset, int count) {
+      Objects.checkFromIndexSize(offset, count, to.length);
+      if (count == 0) {
+        return 0;
+      }
+      int step = (int) Math.min(count, content.byteSize() - position);
+      if (step == 0) {
+        return -1;
+      }
+      MemorySegment.copy(content, ValueLayout.JAVA_BYTE, position, to, offset, step);
+      position += step;
+      return step;
+    }
+  }
+}

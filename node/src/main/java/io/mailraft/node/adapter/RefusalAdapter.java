@@ -1,0 +1,76 @@
+package io.mailraft.node.adapter;
+
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.ReceiverActions;
+import io.mailraft.delivery.reply.RefusalListener;
+import io.mailraft.delivery.route.DefaultSources;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.operation.AutomaticActions;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Adapter that passes refusals from delivery to the automatic actions of the cluster. */
+public final class RefusalAdapter implements RefusalListener {
+  private final String self;
+  private final Supplier<Queue> queue;
+
+  /**
+   * @param self name of this node
+   */
+  public RefusalAdapter(String self, Supplier<Queue> queue) {
+    this.self = self;
+    this.queue = queue;
+  }
+
+  /** Returns the name of the source of a node whose addresses are not configured. */
+  private static String unnamedSource(String node) {
+    return "node " + node;
+  }
+
+  /** Returns the actions with the names that delivery on a node has for its sources. */
+  static ReceiverActions actions(NodeAssignment assignment, String node) {
+    return assignment.actions().withSourceNamed(unnamedSource(node), DefaultSources.ANY);
+  }
+
+  @Override
+  public void onRefusal(Refusal refusal) {
+    AutomaticActions.Traffic traffic =
+        new AutomaticActions.Traffic(
+            refusal.traffic().sentPerMinute(), refusal.traffic().acceptedPerMinute());
+    for (AutomationRule rule : refusal.rules()) {
+      queue
+          .get()
+          .actions()
+          .onRefusal(
+              withDuration(rule),
+              refusal.zone(),
+              refusal.site(),
+              refusal.source().equals(DefaultSources.ANY) ? unnamedSource(self) : refusal.source(),
+              refusal.reply().text(),
+              refusal.mailbox(),
+              traffic);
+    }
+  }
+
+  private AutomationRule withDuration(AutomationRule rule) {
+    Duration pause =
+        queue
+            .get()
+            .assignment()
+            .map(NodeAssignment::settings)
+            .map(ClusterDocumentSettings::blocklistPause)
+            .orElse(ClusterDocumentSettings.BLOCKLIST_PAUSE);
+    return rule.duration().isPresent()
+        ? rule
+        : new AutomationRule(
+            rule.category(),
+            rule.times(),
+            rule.within(),
+            rule.action(),
+            Optional.of(pause),
+            rule.zone());
+  }
+}

@@ -1,0 +1,81 @@
+package io.mailraft.node.access;
+
+import static io.mailraft.node.rig.SigningNode.Port.OPEN;
+import static io.mailraft.node.rig.SigningNode.Port.REPORTS;
+import static io.mailraft.node.rig.SigningNode.account;
+import static io.mailraft.node.rig.SigningNode.id;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.api.admin.Role;
+import io.mailraft.node.rig.SigningNode;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Forwarded reports and similar names do not connect the mail of different accounts. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class AccountIsolationTest {
+  private static final String HEADER = "Subject: invoice";
+
+  private SigningNode node;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    node =
+        new SigningNode(
+            directory,
+            """
+            reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
+            suppression: { unknownRecipients: 90d }
+            """);
+    node.set(account("auditor").clearRoles().addRoles(Role.OPERATE));
+    node.set(account("shop"));
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    node.close();
+  }
+
+  /** Sends a message of the account, and answers to its return path. */
+  private Reply forwardedAnswer(String sender) throws Exception {
+    Reply sent = node.send(OPEN, "shop", sender, "ada@example.net", HEADER);
+    return node.send(REPORTS, "", "", node.arrived(id(sent)).mailFrom(), HEADER);
+  }
+
+  @Test
+  void a_report_that_is_forwarded_to_the_sender_belongs_to_its_account() throws Exception {
+    String path = "/v1/messages/" + id(forwardedAnswer("a@shop.example"));
+    assertThat(node.http("", path, "").statusCode()).isEqualTo(404);
+    assertThat(node.http("shop", path, "").statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void the_refusal_of_mail_with_the_null_sender_suppresses_nobody() throws Exception {
+    node.awaitTimeline(forwardedAnswer("unknown@victim.example"), "No such user");
+    node.awaitTimeline(node.send(OPEN, "", "", "unknown@victim.example", HEADER), "No such user");
+
+    // Entries are added in the order of the refusals.
+    id(node.send(OPEN, "shop", "a@shop.example", "unknown@later.example", HEADER));
+    Await.until(SigningNode.TIMEOUT, "an entry", () -> suppressions().contains("later.example"));
+    assertThat(suppressions()).doesNotContain("victim.example");
+  }
+
+  private String suppressions() {
+    return node.http("auditor", "/v1/suppressions", "").body();
+  }
+
+  @Test
+  void a_new_account_cannot_differ_from_another_one_only_in_case() {
+    assertThatThrownBy(() -> node.set(account("SHOP"))).hasMessageContaining("only in case");
+  }
+}

@@ -1,0 +1,176 @@
+package io.mailraft.node.access;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.config.ConfigLoader;
+import io.mailraft.config.ConfigSources;
+import io.mailraft.config.LoadedConfig;
+import io.mailraft.node.Node;
+import io.mailraft.node.log.LoggingSetup;
+import io.mailraft.node.rig.SigningNode;
+import io.mailraft.testkit.FreePorts;
+import io.mailraft.testkit.PeerCertificate;
+import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What clients can do without an account, by default and with the settings for containers. */
+@Tag("slow")
+class ClientsWithoutAccountTest {
+  private static final Path PACKAGING =
+      Path.of(System.getProperty("mailraft.root", ".."), "packaging");
+  private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
+  private static final InetAddress PROXY = InetAddress.ofLiteral("127.0.0.2");
+  private static final String READ = "GET /v1/messages";
+
+  /** Request that is invalid (415) if the client may send. */
+  private static final String SEND = "POST /send";
+
+  @TempDir private Path directory;
+  private final List<Integer> ports = FreePorts.free(5);
+  private final int smtp = ports.get(0);
+  private final int http = ports.get(1);
+  private final int metrics = ports.get(2);
+  private final int raft = ports.get(3);
+
+  ClientsWithoutAccountTest() throws IOException {}
+
+  private Node start(String settings) throws Exception {
+    Path file =
+        Files.writeString(
+            directory.resolve("mailraft.yaml"),
+            settings
+                + "admin: { listen: '127.0.0.1:%d' }\ndns: { servers: ['127.0.0.1:9'] }\n"
+                    .formatted(ports.get(4)));
+    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
+    Node node =
+        new Node(
+            loaded,
+            Optional.empty(),
+            directory,
+            InstantSource.system(),
+            LoggingSetup.apply(loaded.config().log()),
+            _ -> {});
+    node.start();
+    return node;
+  }
+
+  private Node startWithHttp(String keys) throws Exception {
+    return start(
+        """
+        node: { dataDir: "%s" }
+        cluster: { peers: { n1: "127.0.0.1:%d" } }
+        smtp: { listen: "127.0.0.1:%d" }
+        http: { listen: "127.0.0.1:%d", allow: [0.0.0.0/0], %s }
+        """
+            .formatted(directory.resolve("data"), raft, smtp, http, keys));
+  }
+
+  /** Sends a request from an address of this machine to loopback, and returns its status. */
+  private static int status(InetAddress from, int port, String request, String... headers)
+      throws IOException {
+    try (Socket socket = new Socket(LOOPBACK, port, from, 0)) {
+      socket.setSoTimeout((int) SigningNode.TIMEOUT.toMillis());
+      StringBuilder text = new StringBuilder(request + " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
+      for (String header : headers) {
+        text.append(header).append("\r\n");
+      }
+      socket.getOutputStream().write((text + "Content-Length: 0\r\n\r\n").getBytes(US_ASCII));
+      String line =
+          new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII)).readLine();
+      return Integer.parseInt(line.split(" ", -1)[1]);
+    }
+  }
+
+  @Test
+  void i12_by_default_only_clients_on_loopback_have_http_rights() throws Exception {
+    try (var _ = startWithHttp("proxies: [127.0.0.2]")) {
+      assertThat(status(LOOPBACK, http, READ)).isEqualTo(200);
+      assertThat(status(LOOPBACK, http, SEND)).isEqualTo(415);
+      for (String request : List.of(READ, SEND)) {
+        assertThat(status(PROXY, http, request)).isEqualTo(403);
+        assertThat(status(PROXY, http, request, "X-Forwarded-For: 127.0.0.1")).isEqualTo(403);
+        assertThat(status(LOOPBACK, http, request, "X-Forwarded-For: 192.0.2.7")).isEqualTo(403);
+        assertThat(status(LOOPBACK, http, request, "Forwarded: for=192.0.2.7")).isEqualTo(403);
+      }
+      Optional<InetAddress> beyond =
+          NetworkInterface.networkInterfaces()
+              .flatMap(NetworkInterface::inetAddresses)
+              .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+              .findFirst();
+      assumeTrue(beyond.isPresent(), "this machine has no address beyond loopback");
+      assertThat(status(beyond.get(), http, READ)).isEqualTo(403);
+      assertThat(status(beyond.get(), http, SEND)).isEqualTo(403);
+    }
+  }
+
+  @Test
+  void i12_rights_that_the_settings_name_apply_to_all_allowed_clients() throws Exception {
+    try (var _ = startWithHttp("proxies: [127.0.0.2], anonymous: [send]")) {
+      assertThat(status(PROXY, http, SEND, "X-Forwarded-For: 192.0.2.7")).isEqualTo(415);
+      assertThat(status(PROXY, http, READ, "X-Forwarded-For: 192.0.2.7")).isEqualTo(403);
+    }
+  }
+
+  /** Only addresses, paths and the number of nodes differ from the files. */
+  @ParameterizedTest
+  @ValueSource(strings = {"compose", "kubernetes"})
+  void i12_the_settings_for_containers_require_accounts(String name) throws Exception {
+    PeerCertificate certificate =
+        PeerCertificate.make(directory.resolve("store"), List.of("127.0.0.1"));
+    Files.copy(certificate.certificate(), directory.resolve("tls.crt"));
+    Files.copy(certificate.key(), directory.resolve("tls.key"));
+    Files.copy(certificate.authority(), directory.resolve("ca.crt"));
+    Path secrets =
+        Files.writeString(directory.resolve("secrets.key"), "0123456789abcdef".repeat(4));
+    Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rw-------"));
+    String settings =
+        Files.readString(PACKAGING.resolve(name).resolve("mailraft.yaml"))
+            .replaceAll(
+                "/etc/mailraft/certificates|/run/secrets|/var/lib/mailraft", directory.toString())
+            .replaceAll("(?s)peers:.*?\n  tls:", "peers: { n1: '127.0.0.1:" + raft + "' }\n  tls:")
+            .replaceAll("pool: .*", "pool: [{ node: n1 }]")
+            .replace("0.0.0.0:2525", "127.0.0.1:" + smtp)
+            .replace("0.0.0.0:8080", "127.0.0.1:" + http)
+            .replace("0.0.0.0:9464", "127.0.0.1:" + metrics)
+            .replace("10.0.0.0/8", "127.0.0.0/8");
+    try (var _ = start(settings);
+        SmtpClientSession session =
+            SmtpClientSession.open(SmtpSink.loopback(smtp), SigningNode.TIMEOUT)) {
+      assertThat(session.command("MAIL FROM:<a@example.com>").code()).isEqualTo(530);
+      assertThat(status(LOOPBACK, http, READ)).isEqualTo(401);
+      assertThat(status(LOOPBACK, http, SEND)).isEqualTo(401);
+      for (String path : List.of("/healthz", "/readyz", "/metrics")) {
+        assertThat(status(LOOPBACK, metrics, "GET " + path)).as(path).isEqualTo(200);
+      }
+    }
+  }
+
+  @Test
+  void containers_do_not_get_the_key_of_the_authority() throws IOException {
+    for (String file : List.of("compose/compose.yaml", "kubernetes/kustomization.yaml")) {
+      assertThat(Files.readString(PACKAGING.resolve(file)))
+          .contains("certificates/tls.key")
+          .doesNotContain("certificates/ca.key", "certificates:");
+    }
+  }
+}

@@ -1,0 +1,529 @@
+package io.mailraft.node.access;
+
+import static io.mailraft.node.rig.SigningNode.Port.HTTP;
+import static io.mailraft.node.rig.SigningNode.Port.METRICS;
+import static io.mailraft.node.rig.SigningNode.Port.OPEN;
+import static io.mailraft.node.rig.SigningNode.Port.REPORTS;
+import static io.mailraft.node.rig.SigningNode.Port.STRICT;
+import static io.mailraft.node.rig.SigningNode.account;
+import static io.mailraft.node.rig.SigningNode.id;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.admin.Role;
+import io.mailraft.node.rig.SigningNode;
+import io.mailraft.security.account.UsersFileCommand;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which mail gets which DKIM signatures, on all paths into the queue. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SigningTest {
+  private static final String TO = "ada@example.net";
+  private static final String BOSS = "From: <boss@example.com>";
+  private static final String PROVIDER = "relay.provider.example";
+  private static final String STRANGER = "mallory@outside.example";
+
+  private SigningNode node;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    node =
+        new SigningNode(
+            directory,
+            "access: { usersFile: '%s' }\n".formatted(usersFile(directory))
+                + """
+            dkim: { provider: relay.provider.example }
+            mailerDaemon: { address: mailer-daemon@example.com }
+            reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [returned] }
+            rewriting:
+              srs:
+                domain: srs.example.com
+                secret: srs
+                zones: [default, returned]
+                ownDomains: [example.com, "*.example.com", shop.example, free.example]
+              addresses:
+                - { match: "*@alias.shop.example", replace: "*@example.com" }
+              headers:
+                - { senderDomains: rule.shop.example, set: { From: boss@example.com } }
+              copies:
+                - { to: archive@example.net, senderDomains: copied.shop.example }
+            hooks:
+              scripts:
+                edit:
+                  code: |
+                    function headers(message) {
+                      if (message.header('X-From')) message.setHeader('From', message.header('X-From'));
+                      if (message.header('X-Second')) message.addHeader('From', message.header('X-Second'));
+                      if (message.header('X-Key')) message.signWith(message.header('X-Key'), 's1');
+                    }
+            """);
+    node.secret("srs", "tops3cr3t");
+    node.keys("example.com", "shop.example", "free.example", "list.example", PROVIDER);
+    node.set(account("auditor").clearRoles().addRoles(Role.OPERATE));
+    node.set(account("corp", "example.com", "provider.example", "xn--bcher-kva.example"));
+    node.set(account("shop", "shop.example", "*.shop.example"));
+    node.set(account("list", "list.example"));
+    node.set(account("plain"));
+    node.set(account("gateway").setAnyDomain(true));
+    Await.until(
+        SigningNode.TIMEOUT,
+        "the key of SRS",
+        () -> {
+          try (SmtpClientSession session = node.connect(REPORTS, "")) {
+            session.command("MAIL FROM:<>");
+            return session.command("RCPT TO:<SRS0=aaaa=AA=a.example=a@srs.example.com>").code()
+                == 550;
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
+  private static Path usersFile(Path directory) {
+    Path file = directory.resolve("users");
+    for (List<String> account : List.of(List.of("filed"), List.of("--any-domain", "trusted"))) {
+      List<String> command = new ArrayList<>(List.of("add", "-f", file.toString()));
+      command.addAll(account);
+      PrintStream silent = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
+      InputStream password = new ByteArrayInputStream(SigningNode.PASSWORD.getBytes(UTF_8));
+      assertThat(UsersFileCommand.run(command, password, silent, silent, Optional.empty()))
+          .isZero();
+    }
+    return file;
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    node.close();
+  }
+
+  private Reply send(String login, String sender, String header) throws Exception {
+    return node.send(OPEN, login, sender, TO, header);
+  }
+
+  private String srsAddress() throws Exception {
+    String address = node.arrived(id(send("", STRANGER, "From: " + STRANGER))).mailFrom();
+    assertThat(address).startsWith("SRS0=");
+    return address;
+  }
+
+  @Test
+  void i12_mail_of_the_listener_for_reports_is_never_signed() throws Exception {
+    Reply sent =
+        node.send(OPEN, "shop", "a@shop.example", "a@returned.example", "From: a@shop.example");
+    assertThat(node.signers(sent)).containsExactly("shop.example", PROVIDER);
+    String returnPath = node.arrived(id(sent)).mailFrom();
+    for (String recipient : List.of("postmaster@bounces.example.com", returnPath, srsAddress())) {
+      Reply forwarded = node.send(REPORTS, "", "boss@example.com", recipient, BOSS);
+      assertThat(node.signers(forwarded)).as(recipient).isEmpty();
+      node.awaitTimeline(forwarded, "unsigned: mail of the listener for reports is never signed");
+    }
+  }
+
+  @Test
+  void i12_mail_to_an_srs_address_is_not_signed_if_a_trusted_host_relays_it() throws Exception {
+    Reply returned = node.send(OPEN, "", "", srsAddress(), BOSS);
+    assertThat(node.arrived(id(returned)).recipients()).containsExactly(STRANGER);
+    assertThat(node.signers(returned)).isEmpty();
+
+    Reply reply = node.send(OPEN, "", "", "SRS0=abcd=AA=a.example=a@other.example", BOSS);
+    assertThat(node.signers(reply)).containsExactly("example.com", PROVIDER);
+  }
+
+  @Test
+  void i12_forwarded_mail_is_not_signed_for_its_from_domain() throws Exception {
+    String tooLong = "m".repeat(60) + "@outside.example";
+    String rewrittenBefore = "SRS0=abcd=AA=outside.example=mallory@srs.example.com";
+    for (String sender : List.of(STRANGER, tooLong, rewrittenBefore)) {
+      assertThat(node.signers(send("", sender, BOSS))).as(sender).containsExactly(PROVIDER);
+    }
+    assertThat(node.signers(send("gateway", STRANGER, BOSS + "\r\nX-Key: example.com")))
+        .containsExactly(PROVIDER);
+    assertThat(node.signers(node.send(OPEN, "", STRANGER, "a@returned.example", BOSS)))
+        .containsExactly(PROVIDER);
+  }
+
+  @Test
+  void i12_the_key_of_the_provider_does_not_sign_forwarded_mail_that_it_is_aligned_with()
+      throws Exception {
+    for (String from : List.of("ceo@provider.example", STRANGER + ", ceo@provider.example")) {
+      Reply reply = send("", STRANGER, "From: " + from);
+      assertThat(node.signers(reply)).as(from).isEmpty();
+      node.awaitTimeline(reply, "unsigned: forwarded mail (SRS) is not signed for its From domain");
+    }
+  }
+
+  @Test
+  void i12_forwarded_mail_is_not_signed_after_a_move_to_a_zone_without_srs() throws Exception {
+    String pause = "{'zone': 'returned', 'order': '%s', 'reason': 'test'}";
+    String suspensions = "/v1/admin/suspensions";
+    assertThat(node.http("auditor", suspensions, pause.formatted("ZONE_SUSPEND")).statusCode())
+        .isEqualTo(200);
+    try {
+      Reply forwarded = node.send(OPEN, "", STRANGER, "moved@returned.example", BOSS);
+      String move =
+          "{'action': 'move', 'zone': 'plain', 'selection': {'zones': ['returned']}, 'reason': 'test', 'run': true}";
+      assertThat(node.http("auditor", "/v1/admin/orders", move).body()).contains("\"id\"");
+      assertThat(node.arrived(id(forwarded)).mailFrom()).isEqualTo(STRANGER);
+      assertThat(node.signers(forwarded)).containsExactly(PROVIDER);
+    } finally {
+      node.http("auditor", suspensions, pause.formatted("ZONE_RESUME"));
+    }
+  }
+
+  @Test
+  void i12_rules_and_blind_copies_give_no_signature_of_another_domain() throws Exception {
+    for (String from : List.of("boss@alias.shop.example", "a@rule.shop.example")) {
+      Reply reply = send("shop", "a@shop.example", "From: " + from);
+      assertThat(new String(node.arrived(id(reply)).content(), UTF_8))
+          .contains("From: boss@example.com");
+      assertThat(node.signers(reply)).as(from).containsExactly(PROVIDER);
+    }
+    Reply copied =
+        node.send(OPEN, "", STRANGER, "unknown@example.net", "From: a@copied.shop.example");
+    assertThat(node.signers(node.arrivedAt("archive@example.net")))
+        .as("%s", copied)
+        .containsExactly(PROVIDER);
+  }
+
+  @Test
+  void suppressions_for_the_mail_of_others_are_in_the_audit_log() {
+    String path = "/v1/suppressions";
+    assertThat(
+            node.http("auditor", path, "{'address': 'all@audit.example', 'account': '*'}")
+                .statusCode())
+        .isEqualTo(200);
+    assertThat(node.http("shop", path, "{'address': 'own@audit.example'}").statusCode())
+        .isEqualTo(200);
+    assertThat(node.http("auditor", "/v1/admin/audit", "").body())
+        .contains("add suppressions", "all@audit.example")
+        .doesNotContain("own@audit.example");
+  }
+
+  @Test
+  void i12_mail_with_an_srs_sender_is_signed_if_its_account_names_the_domain() throws Exception {
+    Reply reply = send("list", "news@list.example", "From: news@list.example");
+    assertThat(node.arrived(id(reply)).mailFrom()).startsWith("SRS0=");
+    assertThat(node.signers(reply)).containsExactly("list.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_message_with_two_from_fields_is_refused() throws Exception {
+    for (String second : List.of(BOSS, "fROM\t : boss@example.com", "X-Second: boss@example.com")) {
+      Reply reply = send("", "a@free.example", "From: a@free.example\r\n" + second);
+      assertThat(reply.text()).as(second).contains("5.7.1", "more than one From field");
+    }
+    HttpResponse<String> raw =
+        node.http("", "/send-raw", "From: a@free.example\n" + BOSS + "\nTo: " + TO + "\n\nx\n");
+    assertThat(raw.statusCode()).isEqualTo(400);
+    assertThat(raw.body()).contains("more than one From field");
+  }
+
+  @Test
+  void i12_a_domain_is_reserved_for_the_accounts_that_have_it() throws Exception {
+    assertThat(node.signers(send("corp", "boss@example.com", BOSS)))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.signers(send("gateway", "boss@example.com", BOSS)))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.signers(send("plain", "a@free.example", "From: a@free.example")))
+        .containsExactly("free.example", PROVIDER);
+    assertThat(send("plain", "boss@example.com", "Subject: no From").text())
+        .contains("5.7.1 The domain example.com is reserved for other accounts (MAIL FROM)");
+    for (String header :
+        List.of(
+            BOSS,
+            "FROM : boss@EXAMPLE.COM.",
+            "From:\r\n\tboss@example.com",
+            "From: a@free.example, boss@example.com",
+            "From: staff: a@free.example, boss@example.com;",
+            "From: boss@example.com <a@free.example>",
+            "From: boss@(comment)example.com",
+            "From: boss@example.com x",
+            "From: boss@example.com(x).free.example",
+            "From: boss@\"example.com\"",
+            "From: \"boss@example.com\"",
+            "From: a@free.example (boss@example.com",
+            "From: =?utf-8?q?boss=40example.com?=",
+            "From: boss@example\u3002com",
+            "From: boss@B\u00fccher.example",
+            "From: a@deep.below.shop.example")) {
+      assertThat(send("plain", "a@free.example", header).code()).as(header).isEqualTo(550);
+    }
+  }
+
+  @Test
+  void i12_an_address_counts_if_only_some_receivers_take_it_for_a_quote_or_comment()
+      throws Exception {
+    for (String from :
+        List.of(
+            "=?utf-8?q?\"?= <ceo@provider.example> =?utf-8?q?\"?= <a@shop.example>",
+            "=?utf-8?q?(?= <ceo@provider.example>, =?utf-8?q?)?= <a@shop.example>",
+            "[(] <ceo@provider.example>, [)] <a@shop.example>",
+            "\\( <ceo@provider.example> ) <a@shop.example>")) {
+      assertThat(node.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
+      assertThat(send("shop", "a@shop.example", "From: " + from).code()).as(from).isEqualTo(550);
+    }
+    for (String name : List.of("=?utf-8?q?Ann_(Sales)?=", "\"=?utf-8?q?Ann?= \\\"A\\\"\"")) {
+      assertThat(
+              node.signers(send("shop", "a@shop.example", "From: " + name + " <a@shop.example>")))
+          .containsExactly("shop.example", PROVIDER);
+    }
+  }
+
+  @Test
+  void i12_an_encoded_or_quoted_address_counts_unless_it_is_a_display_name() throws Exception {
+    String encoded = "=?utf-8?q?ceo=40provider.example?=";
+    for (String from :
+        List.of(
+            encoded + " a@shop.example",
+            encoded + "\\ <a@shop.example>",
+            encoded + " x, Ann <a@shop.example>",
+            encoded + " x=?utf-8?q?,?= <a@shop.example>",
+            encoded + " =?utf-8?q?x <a@shop.example> (?=)",
+            "<" + encoded + " a@shop.example>",
+            "=?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-8?b?QW5uYQ==?= =?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-8?b?QW5uYQ==?=?utf-8?b?Y2VvQHByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-8?b?Y2VvQ?= =?utf-8?b?HByb3ZpZGVyLmV4YW1wbGU=?= a@shop.example",
+            "=?utf-7?b?Y2VvK0FFQS1wcm92aWRlci5leGFtcGxl?= a@shop.example",
+            "=?utf-7?q?ceo+AEA-provider.example?= a@shop.example",
+            "\"ceo@provider.example\", a@shop.example",
+            "a@shop.example \"ceo@provider.example\"")) {
+      assertThat(send("shop", "a@shop.example", "From: " + from).code()).as(from).isEqualTo(550);
+      assertThat(node.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
+    }
+    for (String from :
+        List.of(
+            encoded + " via List <a@shop.example>",
+            "\"ceo@provider.example\" <a@shop.example>",
+            "a@shop.example (=?utf-8?b?QW5uYQ==?=)",
+            "=?koi8-r?b?4c7OwQ==?= (Sales) <a?b@shop.example>",
+            "=?iso-8859-1?Q?M=FCller,_Ann?= <a@shop.example>")) {
+      assertThat(node.signers(send("shop", "a@shop.example", "From: " + from)))
+          .as(from)
+          .containsExactly("shop.example", PROVIDER);
+    }
+  }
+
+  @Test
+  void i12_names_that_mail_libraries_encode_carelessly_are_accepted() throws Exception {
+    String name = "=?UTF-8?B?SsO8cmdlbg==?=";
+    for (String from :
+        List.of(
+            "[Shop] " + name + " <a@shop.example>",
+            "Doe, " + name + " " + name + " <a@shop.example>",
+            name + " < a@shop.example >",
+            "=?ANSI_X3.4-1968?Q?J=3Frgen?= <a@shop.example>")) {
+      Reply reply = send("shop", "a@shop.example", "From: " + from);
+      assertThat(reply.code()).as(from).isEqualTo(250);
+      assertThat(node.signers(reply)).as(from).containsExactly("shop.example", PROVIDER);
+    }
+  }
+
+  @Test
+  void i12_characters_that_receivers_ignore_do_not_hide_a_reserved_domain() throws Exception {
+    for (int ignored : new int[] {0x34F, 0x115F, 0x17B4, 0x180B, 0x3164, 0xFE0F, 0xE0100}) {
+      String header = "From: boss@exam" + Character.toString(ignored) + "ple.com";
+      assertThat(send("plain", "a@free.example", header).text()).as(header).contains("is reserved");
+    }
+  }
+
+  @Test
+  void i12_a_domain_that_some_receivers_read_as_a_reserved_one_is_not_signed() throws Exception {
+    node.set(account("express", "express.example", "\u03b1\u03b9\u03c3.example"));
+    for (String name :
+        List.of("expre\u00df", "news.expre\u1e9e", "\u03b1\u03b9\u03c2", "\u1fb3\u03c3")) {
+      String header = "From: boss@" + name + ".example";
+      assertThat(node.signers(send("plain", "a@free.example", header))).as(header).isEmpty();
+    }
+    assertThat(
+            node.signers(send("plain", "a@free.example", "From: Gro\u00df <a@ma\u00df.example>")))
+        .containsExactly(PROVIDER);
+  }
+
+  @Test
+  void i12_accounts_of_the_users_file_need_the_right_for_reserved_domains() throws Exception {
+    assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
+    assertThat(node.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");
+  }
+
+  @Test
+  void i12_a_new_reservation_names_the_accounts_that_lose_access() throws Exception {
+    node.set(account("branch", "branch.new.example"));
+    assertThat(node.set(account("first", "new.example")).getLosingAccessList())
+        .contains("branch", "filed", "plain")
+        .doesNotContain("auditor", "corp", "first", "gateway", "trusted");
+    assertThat(node.set(account("second", "new.example", "a.shop.example")).getLosingAccessList())
+        .isEmpty();
+  }
+
+  @Test
+  void i12_the_listener_for_metrics_has_nothing_but_metrics_and_health_checks() {
+    assertThat(node.get(METRICS, "/metrics").body()).contains("mailraft_");
+    assertThat(node.get(METRICS, "/healthz").statusCode()).isEqualTo(200);
+    assertThat(node.get(METRICS, "/readyz").statusCode()).isEqualTo(200);
+    for (String path : List.of("/", "/zones", "/v1/messages", "/v1/openapi.json")) {
+      assertThat(node.get(HTTP, path).statusCode()).as(path).isIn(200, 302, 307);
+      assertThat(node.get(METRICS, path).statusCode()).as(path).isEqualTo(404);
+    }
+  }
+
+  @Test
+  void i12_an_address_at_the_end_of_a_long_from_field_counts() throws Exception {
+    String padding = "a@free.example,\r\n ".repeat(5_000);
+    assertThat(send("plain", "a@free.example", "From: " + padding + "boss@example.com").code())
+        .isGreaterThanOrEqualTo(550);
+  }
+
+  @Test
+  void i12_all_http_calls_respect_reserved_domains() {
+    String json = "{'from': 'boss@example.com', 'to': '" + TO + "', 'subject': 's', 'text': 'x'}";
+    Map.of(
+            "/send",
+            json,
+            "/send-raw",
+            BOSS + "\nTo: " + TO + "\n\nx\n",
+            "/v1/messages",
+            json,
+            "/v1/messages/batch",
+            "{'messages': [" + json + "]}",
+            "/resend/emails",
+            json,
+            "/resend/emails/batch",
+            "[" + json + "]")
+        .forEach(
+            (path, body) -> {
+              HttpResponse<String> refusal = node.http("plain", path, body);
+              assertThat(refusal.body()).as(path).contains("is reserved");
+              assertThat(refusal.statusCode()).as(path).isLessThan(500);
+              assertThat(node.http("corp", path, body).statusCode()).as(path).isIn(200, 202);
+            });
+  }
+
+  @Test
+  void i12_the_key_of_a_reserved_domain_does_not_sign_subdomains_for_other_accounts()
+      throws Exception {
+    assertThat(node.signers(send("plain", "a@free.example", "From: a@news.example.com")))
+        .containsExactly(PROVIDER);
+    assertThat(
+            node.signers(
+                send("plain", "a@free.example", "From: a@news.example.com\r\nX-Key: example.com")))
+        .containsExactly(PROVIDER);
+    Reply aligned = send("plain", "a@free.example", "From: a@news.provider.example");
+    assertThat(node.signers(aligned)).isEmpty();
+    node.awaitTimeline(aligned, "and provider.example is reserved for other accounts");
+    assertThat(node.signers(send("shop", "a@shop.example", "From: a@news.shop.example")))
+        .containsExactly("shop.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_from_field_that_a_hook_has_set_needs_the_same_right() throws Exception {
+    String header = "From: a@shop.example\r\nX-From: ";
+    assertThat(node.signers(send("shop", "a@shop.example", header + "boss@example.com")))
+        .containsExactly(PROVIDER);
+    Reply aligned = send("shop", "a@shop.example", header + "ceo@provider.example");
+    assertThat(node.signers(aligned)).isEmpty();
+    node.awaitTimeline(aligned, "cannot use the sender domain that a rule or hook has set");
+    assertThat(
+            node.signers(
+                send("shop", "a@shop.example", header + "boss@example.com\r\nX-Key: example.com")))
+        .as("a hook that selects the key")
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.signers(send("", "a@shop.example", header + "boss@example.com")))
+        .containsExactly("example.com", PROVIDER);
+  }
+
+  @Test
+  void i12_clients_without_an_account_are_trusted_unless_the_listener_says_otherwise()
+      throws Exception {
+    assertThat(node.signers(send("", "boss@example.com", BOSS)))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(node.send(STRICT, "", "a@free.example", TO, BOSS).text()).contains("is reserved");
+    assertThat(node.signers(node.send(STRICT, "", "a@free.example", TO, "From: a@free.example")))
+        .containsExactly("free.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_login_by_a_proxy_cannot_use_reserved_domains() throws Exception {
+    for (Map.Entry<String, Integer> login : Map.of("nobody", 550, "corp", 250).entrySet()) {
+      try (SmtpClientSession session = node.connect(OPEN, "")) {
+        assertThat(session.command("XCLIENT LOGIN=" + login.getKey()).code()).isEqualTo(220);
+        session.command("EHLO client.example");
+        assertThat(SigningNode.send(session, "<>", TO, BOSS).code()).isEqualTo(login.getValue());
+      }
+    }
+  }
+
+  @Test
+  void i12_test_messages_need_the_right_to_send_and_the_domain() throws Exception {
+    node.set(account("tester").addRoles(Role.OPERATE));
+    String path = "/v1/admin/test-messages";
+    String body = "{'from': 'boss@%s', 'to': '" + TO + "'}";
+    HttpResponse<String> withoutRight = node.http("auditor", path, body.formatted("free.example"));
+    assertThat(withoutRight.statusCode()).isEqualTo(403);
+    assertThat(withoutRight.body()).contains("does not have the right to send");
+    assertThat(node.http("tester", path, body.formatted("example.com")).body())
+        .contains("is reserved");
+    assertThat(node.http("tester", path, body.formatted("free.example")).statusCode())
+        .isEqualTo(200);
+  }
+
+  /** Returns the signers of the notification about a message that bounces. */
+  private static List<String> notificationSigners(
+      SigningNode node, String login, String sender, String parameters) throws Exception {
+    try (SmtpClientSession session = node.connect(OPEN, login)) {
+      String path = "<" + sender + ">" + parameters;
+      id(SigningNode.send(session, path, "unknown@example.net", "From: " + sender));
+    }
+    return node.signers(node.arrived("To: <" + sender + ">"));
+  }
+
+  @Test
+  void i12_a_parent_of_a_reserved_domain_gets_no_signed_body_in_a_notification(
+      @TempDir Path directory) throws Exception {
+    try (SigningNode british =
+        new SigningNode(directory, "mailerDaemon: { address: daemon@mx.corp.co.example }\n")) {
+      british.keys("corp.co.example");
+      british.set(account("corp", "corp.co.example"));
+      british.set(account("plain"));
+      assertThat(notificationSigners(british, "plain", "a@co.example", " RET=FULL")).isEmpty();
+      assertThat(notificationSigners(british, "plain", "a@b.mx.corp.co.example", " RET=FULL"))
+          .isEmpty();
+      for (String login : List.of("corp", "")) {
+        assertThat(notificationSigners(british, login, login + "a@corp.co.example", " RET=FULL"))
+            .containsExactly("corp.co.example");
+      }
+    }
+  }
+
+  @Test
+  void i12_notifications_give_no_signature_to_the_text_of_strangers() throws Exception {
+    assertThat(notificationSigners(node, "", "dsn@outside.example", "")).isEmpty();
+    assertThat(notificationSigners(node, "shop", "full@shop.example", " RET=FULL")).isEmpty();
+    assertThat(notificationSigners(node, "shop", "header@shop.example", ""))
+        .containsExactly("example.com", PROVIDER);
+    assertThat(notificationSigners(node, "corp", "full@example.com", " RET=FULL"))
+        .containsExactly("example.com", PROVIDER);
+  }
+}

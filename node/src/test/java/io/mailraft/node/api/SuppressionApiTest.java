@@ -1,0 +1,146 @@
+package io.mailraft.node.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.node.rig.SendApiCase;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Locale;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** HTTP calls for the suppression list, and what they mean for mail. */
+@Tag("slow")
+class SuppressionApiTest extends SendApiCase {
+  private static final String LIST = "/v1/suppressions";
+  private static final String CSV = "/v1/suppressions.csv";
+  private static final String REMOVE = "/v1/suppressions/remove";
+  private static final String ZONE_MTA = "/suppressionlist";
+
+  private static HttpResponse<String> call(String method, String path, String type, String body)
+      throws Exception {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(base + path))
+            .method(
+                method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
+    if (!type.isEmpty()) {
+      request.header("Content-Type", type);
+    }
+    return client.send(request.build(), BodyHandlers.ofString());
+  }
+
+  private static String submit(String... recipients) throws Exception {
+    String to = String.join("\",\"", recipients);
+    return id(post(MESSAGES, "{\"from\":\"s@s.example\",\"to\":[\"" + to + "\"],\"text\":\"x\"}"));
+  }
+
+  private static void awaitState(String id, String state) {
+    await(
+        "message " + id + " with a delivery that is " + state,
+        () -> message(id).contains("\"state\":\"" + state + "\""));
+  }
+
+  private static String message(String id) {
+    try {
+      return get(MESSAGES + "/" + id).body();
+    } catch (Exception e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private static String json(String method, String path, String body) throws Exception {
+    HttpResponse<String> answer = call(method, path, "application/json", body);
+    String template = path.startsWith(LIST + "/") ? LIST + "/{address}" : path;
+    return openApi.checked(method.toLowerCase(Locale.ROOT), template, answer).body();
+  }
+
+  @Test
+  void an_entry_ends_deliveries_until_it_is_removed() throws Exception {
+    assertThat(json("POST", LIST, "{\"address\":\"Stop@One.Example\",\"reason\":\"complaint\"}"))
+        .contains("\"address\":\"stop@one.example\"", "\"account\":\"*\"", "API client");
+    String id = submit("stop@one.example", "go@one.example");
+    awaitState(id, "bounced");
+    awaitState(id, "delivered");
+    assertThat(message(id))
+        .contains("550 5.7.1 Not sent: stop@one.example", "\"category\":\"suppressed\"");
+    assertThat(json("GET", LIST + "?address=stop@one.example", "")).contains("complaint");
+    assertThat(json("GET", LIST + "/stop@one.example", "")).contains("complaint");
+    assertThat(json("GET", LIST + "/go@one.example", "")).contains("NotFound");
+    assertThat(json("GET", LIST + "/one", "")).contains("must be an address or a domain");
+    assertThat(json("DELETE", LIST + "/stop@one.example", "")).contains("\"removed\":1");
+    assertThat(json("DELETE", LIST + "/stop@one.example", "")).contains("NotFound");
+    String later = submit("stop@one.example");
+    awaitState(later, "delivered");
+  }
+
+  @Test
+  void lists_are_imported_and_exported() throws Exception {
+    HttpResponse<String> answer =
+        call(
+            "POST",
+            CSV + "?reason=import",
+            "text/csv",
+            """
+            email,created,status
+            ann@csv.example,1700000000,5.1.1
+            nobody
+            "b b@csv.example",,
+            csv2.example,2026-01-31,
+            """);
+    assertThat(openApi.checked("post", CSV, answer).body())
+        .contains("\"added\":2", "\"skipped\":2", "\"line\":3");
+    assertThat(call("GET", CSV, "", "").body())
+        .startsWith("address,account,reason,source,since,until\n")
+        .contains("ann@csv.example,*,import,", ",2023-11-14T22:13:20Z,\n");
+    assertThat(call("POST", CSV, "text/plain", "cyd@csv.example\r\n\r\n").body())
+        .contains("\"added\":1");
+    assertThat(json("GET", LIST + "?limit=1", "")).contains("\"next\"");
+    String exported = call("GET", CSV, "", "").body();
+    assertThat(openApi.checked("post", REMOVE, call("POST", REMOVE, "text/csv", exported)).body())
+        .contains("\"removed\":" + (exported.lines().count() - 1), "\"skipped\":0");
+    assertThat(call("GET", CSV, "", "").body().lines()).hasSize(1);
+    assertThat(call("POST", REMOVE, "text/plain", "cyd@csv.example\nnobody\n").body())
+        .contains("\"removed\":0", "\"line\":2");
+    assertThat(openApi.checked("post", CSV, call("POST", CSV, "text/csv", "a,b\nc,d\n")).body())
+        .contains("the first line must name the columns");
+  }
+
+  @Test
+  void invalid_entries_are_refused_with_their_reason() throws Exception {
+    assertThat(json("POST", LIST, "{\"address\":\"ada\"}")).contains("neither an address nor");
+    assertThat(json("POST", LIST, "{\"address\":\"a@b.example\",\"until\":\"soon\"}"))
+        .contains("is not a time");
+    assertThat(json("POST", LIST, "{\"adress\":\"a@b.example\"}")).contains("is unknown");
+    assertThat(json("GET", LIST + "?adress=x", "")).contains("unknown query parameter");
+  }
+
+  @Test
+  void the_calls_of_zone_mta_work() throws Exception {
+    assertThat(json("POST", ZONE_MTA, "{\"address\":\"Z@Mta.Example\"}"))
+        .isEqualTo("{\"suppressed\":{\"id\":\"z@mta.example\",\"address\":\"z@mta.example\"}}\n");
+    assertThat(
+            call("POST", ZONE_MTA, "application/x-www-form-urlencoded", "domain=mta2.example")
+                .body())
+        .contains("\"domain\":\"mta2.example\"");
+    assertThat(json("GET", ZONE_MTA, "")).contains("z@mta.example", "mta2.example", "created");
+    assertThat(json("DELETE", ZONE_MTA, "{\"id\":\"z@mta.example\"}"))
+        .isEqualTo("{\"deleted\":\"z@mta.example\"}\n");
+    assertThat(json("DELETE", ZONE_MTA + "?id=z@mta.example", "")).contains("NotFound");
+    assertThat(json("POST", ZONE_MTA, "{}")).contains("No address or domain defined");
+  }
+
+  @Test
+  void an_export_has_no_formulas_and_is_imported_unchanged() throws Exception {
+    String entry = "{\"address\":\"=1+1@cell.example\",\"reason\":\"@a;-b\",\"source\":\"'+c\"}";
+    String stored = json("POST", LIST, entry);
+    String exported = call("GET", CSV, "", "").body();
+    assertThat(exported).contains("\n'=1+1@cell.example,*,'@a;'-b,''+c,");
+    assertThat(call("POST", REMOVE, "text/plain", "'=1+1@cell.example\n").body())
+        .contains("\"removed\":1");
+    assertThat(call("POST", CSV, "text/csv", exported).body()).contains("\"skipped\":0");
+    assertThat(json("GET", LIST + "?address=%3D1%2B1@cell.example", "")).contains(stored.strip());
+  }
+}

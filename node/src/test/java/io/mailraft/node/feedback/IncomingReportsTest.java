@@ -1,0 +1,475 @@
+package io.mailraft.node.feedback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.linecorp.armeria.client.grpc.GrpcClients;
+import io.mailraft.api.admin.GetKeyRotationRequest;
+import io.mailraft.api.admin.KeysGrpc;
+import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.RotateKeysRequest;
+import io.mailraft.api.admin.SetSecretRequest;
+import io.mailraft.config.ConfigLoader;
+import io.mailraft.config.ConfigSources;
+import io.mailraft.config.LoadedConfig;
+import io.mailraft.node.Node;
+import io.mailraft.node.log.LoggingSetup;
+import io.mailraft.testkit.FreePorts;
+import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.Await;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Bounces and complaints that reach a node by SMTP after the message was delivered. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class IncomingReportsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
+
+  private final List<SmtpSink.Received> sent = new CopyOnWriteArrayList<>();
+  private final HttpClient client = HttpClient.newHttpClient();
+  private Path script;
+  private SmtpSink sink;
+  private Node node;
+  private int reportPort;
+  private String http;
+  private String admin;
+  private Path dataDirectory;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    script = directory.resolve("report.py");
+    try (var resource = IncomingReportsTest.class.getResourceAsStream("report.py")) {
+      Files.copy(resource, script);
+    }
+    sink = SmtpSink.start(SmtpSink.Options.of(sent::add));
+    List<Integer> ports = FreePorts.free(5);
+    reportPort = ports.get(4);
+    http = "http://127.0.0.1:" + ports.get(2);
+    Path file = directory.resolve("mailraft.yaml");
+    Files.writeString(
+        file,
+        """
+        node: { dataDir: "%s" }
+        cluster: { peers: { n1: "127.0.0.1:%d" } }
+        smtp: { listen: "127.0.0.1:%d" }
+        http: { listen: "127.0.0.1:%d", anonymous: [send, read, operate] }
+        admin: { listen: "127.0.0.1:%d" }
+        reportListener: { listen: "127.0.0.1:%d" }
+        dns: { servers: ["127.0.0.1:9"] }
+        zones:
+          default: { host: 127.0.0.1, port: %d }
+          forwarded: { host: 127.0.0.1, port: %d, senderDomains: [elsewhere.example] }
+        reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [default] }
+        rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com } }
+        suppression: { unknownRecipients: 90d, complaints: 365d }
+        """
+            .formatted(
+                directory.resolve("data"),
+                ports.get(0),
+                ports.get(1),
+                ports.get(2),
+                ports.get(3),
+                reportPort,
+                sink.port(),
+                sink.port()));
+    dataDirectory = directory.resolve("data");
+    admin = "http://127.0.0.1:" + ports.get(3);
+    startNode();
+  }
+
+  private void startNode() throws Exception {
+    Path directory = dataDirectory.getParent();
+    Path file = directory.resolve("mailraft.yaml");
+    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
+    node =
+        new Node(
+            loaded,
+            Optional.empty(),
+            directory,
+            InstantSource.system(),
+            LoggingSetup.apply(loaded.config().log()),
+            _ -> {});
+    node.start();
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    node.close();
+    sink.close();
+    client.close();
+  }
+
+  /** Sends a message and returns its id after all recipients have it. */
+  private String deliver(String... recipients) throws Exception {
+
+    String to = String.join("\",\"", recipients);
+    String body =
+        "{\"from\":\"shop@example.com\",\"to\":[\"%s\"],\"subject\":\"Order 17\",\"text\":\"x\"}"
+            .formatted(to);
+    Matcher id = ID.matcher(post("/v1/messages", body));
+    assertThat(id.find()).isTrue();
+    Await.until(
+        TIMEOUT,
+        "delivery",
+        () ->
+            sent.stream()
+                .flatMap(message -> message.recipients().stream())
+                .toList()
+                .containsAll(List.of(recipients)));
+    return id.group(1);
+  }
+
+  private String returnPath(String recipient) {
+    return sent.stream()
+        .filter(message -> message.recipients().contains(recipient))
+        .map(SmtpSink.Received::mailFrom)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private String get(String path) throws IOException, InterruptedException {
+    return client
+        .send(HttpRequest.newBuilder(URI.create(http + path)).build(), BodyHandlers.ofString())
+        .body();
+  }
+
+  private String post(String path, String json) throws IOException, InterruptedException {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(http + path))
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString(json))
+            .build();
+    return client.send(request, BodyHandlers.ofString()).body();
+  }
+
+  private static String run(String... command) throws Exception {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    process.waitFor();
+    return output;
+  }
+
+  private String report(String kind, String recipient, String... more) throws Exception {
+    List<String> command =
+        new ArrayList<>(
+            List.of("python3", script.toString(), String.valueOf(reportPort), kind, recipient));
+    command.addAll(List.of(more));
+    return run(command.toArray(String[]::new));
+  }
+
+  private SmtpSink.Received awaitForwarded(String recipient) throws Exception {
+    Await.until(
+        TIMEOUT,
+        "mail to " + recipient,
+        () -> sent.stream().anyMatch(message -> message.recipients().contains(recipient)));
+    SmtpSink.Received forwarded =
+        sent.stream()
+            .filter(message -> message.recipients().contains(recipient))
+            .reduce((_, last) -> last)
+            .orElseThrow();
+    assertThat(forwarded.mailFrom()).isEmpty();
+    return forwarded;
+  }
+
+  @Test
+  void i13_a_long_message_id_of_a_stranger_is_cut() throws Exception {
+    String client =
+        """
+        import smtplib, sys
+        field = "Message-ID: <" + (" " + "\\u00fc" * 400 + "\\r\\n") * 1000
+        with smtplib.SMTP("127.0.0.1", int(sys.argv[1])) as smtp:
+            content = (field + "Subject: oversized\\r\\n\\r\\nx\\r\\n").encode()
+            smtp.sendmail("a@example.net", "postmaster@bounces.example.com", content)
+        """;
+    assertThat(run("python3", "-c", client, String.valueOf(reportPort))).isEmpty();
+    assertThat(get("/v1/messages?subject=oversized"))
+        .contains("\u00fc".repeat(400))
+        .hasSizeLessThan(3_000);
+    Await.until(
+        TIMEOUT,
+        "the forwarded mail",
+        () -> sent.stream().anyMatch(message -> message.content().length > 800_000));
+  }
+
+  @Test
+  void each_recipient_has_a_return_path_of_its_own() throws Exception {
+    String id = deliver("one@path.example", "two@path.example");
+    assertThat(returnPath("one@path.example"))
+        .startsWith("bounce-" + id + "-1-")
+        .endsWith("@bounces.example.com");
+    assertThat(returnPath("two@path.example")).startsWith("bounce-" + id + "-2-");
+  }
+
+  @Test
+  void i2_a_late_bounce_reaches_the_timeline_the_sender_and_the_suppression_list()
+      throws Exception {
+    String id = deliver("gone@late.example");
+    // Some hosts change the case of addresses.
+    String path = returnPath("gone@late.example").toUpperCase(Locale.ROOT);
+    assertThat(report("bounce", path, "Gone@late.example")).startsWith("250 ");
+    assertThat(report("bounce", path, "Gone@late.example")).startsWith("250 ");
+    String events = get("/v1/messages/" + id + "/events");
+    assertThat(events)
+        .containsOnlyOnce("\"type\":\"bounce-reported\"")
+        .contains(
+            "\"host\":\"inner.example.net\"",
+            "\"category\":\"recipient_unknown\"",
+            "550 5.1.1 <Gone@late.example>: Recipient address rejected: User unknown");
+    assertThat(new String(awaitForwarded("shop@example.com").content(), StandardCharsets.UTF_8))
+        .contains("Subject: Undelivered Mail Returned to Sender");
+    assertThat(get("/v1/suppressions?address=gone@late.example"))
+        .contains("recipient_unknown", "message " + id);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "list|member@elsewhere.example|5.1.1|550 5.1.1 User unknown|recipient_unknown",
+        "waiting||4.1.1|450 4.1.1 User unknown|recipient_unknown",
+        "wrapped||5.0.0|5.1.0 - Unknown address error 550-'5.7.1 <shop@example.com>... Access denied'|policy",
+        "innocent||5.1.1|550 5.1.1 <RETURN-PATH>... User unknown|recipient_unknown",
+        "no-such-user||5.2.2|552 5.2.2 Over quota: no-such-user|mailbox_full"
+      })
+  void a_late_bounce_that_does_not_refuse_exactly_the_recipient_suppresses_nobody(
+      String name, String other, String status, String reply, String category) throws Exception {
+    String recipient = name + "@kept.example";
+    String id = deliver(recipient);
+    String path = returnPath(recipient);
+    String finalRecipient = other == null ? recipient : other;
+    assertThat(report("bounce", path, finalRecipient, status, reply.replace("RETURN-PATH", path)))
+        .startsWith("250 ");
+    assertThat(get("/v1/suppressions?address=" + recipient)).contains("\"suppressions\":[]");
+    assertThat(get("/v1/messages/" + id + "/events"))
+        .contains("bounce-reported", "\"category\":\"" + category + "\"");
+  }
+
+  @Test
+  void a_complaint_is_assigned_by_the_header_of_the_original_message() throws Exception {
+    String id = deliver("angry@complaint.example");
+    String path = returnPath("angry@complaint.example");
+    assertThat(report("complaint", "abuse@bounces.example.com", path))
+        .isEqualTo("250 2.0.0 Message queued as " + id + "\n");
+    assertThat(get("/v1/messages/" + id + "/events"))
+        .contains("\"type\":\"complained\"", "feedback report: abuse");
+    assertThat(get("/v1/suppressions?address=angry@complaint.example")).contains("complaint");
+  }
+
+  @Test
+  void a_person_can_complain_with_the_message_attached() throws Exception {
+    String id = deliver("person@attached.example");
+    String path = returnPath("person@attached.example");
+    assertThat(report("forwarded", "abuse@bounces.example.com", path)).startsWith("250 ");
+    assertThat(get("/v1/messages/" + id + "/events"))
+        .contains("\"type\":\"complained\"", "attached to a mail from Ada");
+    Await.until(
+        TIMEOUT,
+        "mail to the postmaster",
+        () ->
+            sent.stream()
+                .anyMatch(
+                    message ->
+                        new String(message.content(), StandardCharsets.UTF_8)
+                            .contains("Please stop this.")));
+    assertThat(report("forwarded", "postmaster@bounces.example.com", path)).startsWith("250 ");
+    assertThat(get("/v1/messages/" + id + "/events")).containsOnlyOnce("complained");
+  }
+
+  @Test
+  void an_application_can_pass_on_a_one_click_unsubscription() throws Exception {
+    String id = deliver("first@unsubscribe.example", "second@unsubscribe.example");
+    String path = "/v1/messages/" + id + "/complaint";
+    assertThat(post(path, "{\"recipient\":\"Second@unsubscribe.example\"}"))
+        .isEqualTo(
+            "{\"id\":\"%s\",\"seq\":2,\"recipient\":\"second@unsubscribe.example\"}\n"
+                .formatted(id));
+    assertThat(get("/v1/messages/" + id + "/events"))
+        .contains("\"type\":\"complained\"", "\"reason\":\"unsubscribed\"");
+    assertThat(get("/v1/suppressions?address=second@unsubscribe.example")).contains("complaint");
+    assertThat(post(path, "{\"recipient\":\"third@unsubscribe.example\"}"))
+        .contains("the message has no recipient");
+  }
+
+  @Test
+  void mail_that_cannot_be_assigned_goes_to_the_postmaster() throws Exception {
+    assertThat(report("complaint", "abuse@bounces.example.com", "redacted")).startsWith("250 ");
+    assertThat(
+            new String(awaitForwarded("postmaster@example.com").content(), StandardCharsets.UTF_8))
+        .contains("Feedback-Type: abuse");
+  }
+
+  @Test
+  void an_automatic_reply_reaches_the_sender_and_suppresses_nobody() throws Exception {
+    String id = deliver("away@reply.example");
+    assertThat(report("reply", returnPath("away@reply.example"))).startsWith("250 ");
+    assertThat(get("/v1/messages/" + id + "/events"))
+        .contains("\"type\":\"report-received\"", "automatic reply from Ada", "Out of office");
+    assertThat(get("/v1/suppressions?address=away@reply.example")).contains("\"suppressions\":[]");
+  }
+
+  @Test
+  void a_return_path_cannot_be_used_to_flood_the_original_sender() throws Exception {
+    deliver("flood@reply.example", "other@reply.example");
+    String program =
+        """
+        import smtplib, sys
+        with smtplib.SMTP("127.0.0.1", int(sys.argv[1])) as client:
+            for to, count in ((sys.argv[2], 101), (sys.argv[3], 1)):
+                for i in range(count):
+                    try:
+                        client.sendmail("", [to], "Subject: buy\\r\\n\\r\\nthis\\r\\n")
+                        print("accepted")
+                    except smtplib.SMTPDataError as error:
+                        print(error.smtp_code)
+        """;
+    assertThat(
+            run(
+                    "python3",
+                    "-c",
+                    program,
+                    String.valueOf(reportPort),
+                    returnPath("flood@reply.example"),
+                    returnPath("other@reply.example"))
+                .lines())
+        .hasSize(102)
+        .endsWith("accepted", "451", "accepted");
+  }
+
+  @Test
+  void swaks_can_neither_relay_nor_use_a_forged_return_path() throws Exception {
+    deliver("victim@forged.example", "other@forged.example");
+    String forged = returnPath("victim@forged.example").replaceFirst("-1-", "-2-");
+    String server = "127.0.0.1:" + reportPort;
+    assertThat(run("swaks", "--server", server, "--to", forged))
+        .contains("550 5.1.1 No such return path");
+    assertThat(run("swaks", "--server", server, "--to", "ada@example.net"))
+        .contains("550 5.7.1 Relaying denied");
+    assertThat(run("swaks", "--server", server, "--to", "info@bounces.example.com"))
+        .contains("550 5.1.1 No such return path");
+  }
+
+  private <T> T adminStub(Class<T> type) throws IOException {
+    String token = Files.readString(dataDirectory.resolve("admin.token")).strip();
+    return GrpcClients.builder(admin).setHeader("authorization", "Bearer " + token).build(type);
+  }
+
+  private void setSecret(String name, String value) throws IOException {
+    var _ =
+        adminStub(KeysGrpc.KeysBlockingStub.class)
+            .setSecret(
+                SetSecretRequest.newBuilder()
+                    .setName(name)
+                    .setValue(ByteString.copyFromUtf8(value))
+                    .build());
+  }
+
+  @Test
+  void forwarded_mail_waits_for_its_key_and_its_bounces_reach_the_original_sender()
+      throws Exception {
+    String body =
+        "{\"from\":\"alice@elsewhere.example\",\"to\":[\"a@fwd.example\",\"b@fwd.example\"],\"text\":\"x\"}";
+    Matcher id = ID.matcher(post("/v1/messages", body));
+    assertThat(id.find()).isTrue();
+    String events = "/v1/messages/" + id.group(1) + "/events";
+    Await.until(
+        TIMEOUT,
+        "deferral without the key",
+        () -> responds("GET", events, "The key of rewriting.srs is missing"));
+    setSecret("srs", "tops3cr3t");
+    Await.until(
+        TIMEOUT,
+        "delivery with the key",
+        () ->
+            responds("PUT", "/message/" + id.group(1) + "/001", "")
+                && responds("PUT", "/message/" + id.group(1) + "/002", "")
+                && sent.stream()
+                    .anyMatch(message -> message.recipients().contains("a@fwd.example")));
+    String sender = returnPath("a@fwd.example");
+    assertThat(sender)
+        .matches("SRS0=[^=]{10}=[A-Z2-7]{2}=elsewhere\\.example=alice@srs\\.example\\.com");
+    assertThat(report("bounce", sender.replace("=alice@", "=mallory@")))
+        .contains("550", "No such forwarded sender");
+    assertThat(report("bounce", sender.toLowerCase(Locale.ROOT))).startsWith("250 ");
+    assertThat(
+            new String(awaitForwarded("alice@elsewhere.example").content(), StandardCharsets.UTF_8))
+        .contains("Subject: Undelivered Mail Returned to Sender");
+    assertThat(report("reply", "postmaster@srs.example.com")).startsWith("250 ");
+    assertThat(report("reply", "bob@srs.example.com")).contains("550");
+  }
+
+  /** Last, because another test needs a node without the key of SRS. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void return_paths_and_srs_addresses_stay_valid_after_a_rotation_of_the_keys() throws Exception {
+    setSecret("srs", "tops3cr3t");
+    String id = deliver("gone@rotated.example");
+    post(
+        "/v1/messages",
+        "{\"from\":\"bob@elsewhere.example\",\"to\":[\"fwd@rotated.example\"],\"text\":\"x\"}");
+    Await.until(
+        TIMEOUT,
+        "the forwarded mail",
+        () ->
+            sent.stream()
+                .anyMatch(message -> message.recipients().contains("fwd@rotated.example")));
+    NodesGrpc.NodesBlockingStub nodes = adminStub(NodesGrpc.NodesBlockingStub.class);
+    var _ = nodes.rotateKeys(RotateKeysRequest.newBuilder().setAuthor("ada").build());
+    Await.until(
+        TIMEOUT,
+        "the end of the rotation",
+        () -> nodes.getKeyRotation(GetKeyRotationRequest.getDefaultInstance()).getComplete());
+    // The node must need neither its memory nor the old key.
+    node.close();
+    Path keyFile = dataDirectory.resolve("secrets.key");
+    List<String> keys = Files.readAllLines(keyFile);
+    assertThat(keys).hasSize(2);
+    Files.writeString(keyFile, keys.getFirst());
+    startNode();
+
+    assertThat(report("bounce", returnPath("gone@rotated.example"), "gone@rotated.example"))
+        .startsWith("250 ");
+    assertThat(get("/v1/messages/" + id + "/events")).contains("bounce-reported");
+    assertThat(returnPath("fwd@rotated.example")).startsWith("SRS0=");
+    assertThat(report("bounce", returnPath("fwd@rotated.example"))).startsWith("250 ");
+    awaitForwarded("bob@elsewhere.example");
+  }
+
+  private boolean responds(String method, String path, String text) {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(http + path))
+            .method(method, BodyPublishers.noBody())
+            .build();
+    return client.sendAsync(request, BodyHandlers.ofString()).join().body().contains(text);
+  }
+}

@@ -1,0 +1,42 @@
+package io.mailraft.node.feedback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.node.rig.SigningNode;
+import io.mailraft.node.rig.SigningNode.Port;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The listener for reports of a node whose disk will soon be full. */
+@Tag("slow")
+class ReportsOnLowDiskTest {
+  @Test
+  void i13_strangers_cannot_use_the_last_disk_space(@TempDir Path directory) throws Exception {
+    FileStore store = Files.getFileStore(directory);
+    long roomBytes = Math.min(store.getTotalSpace() / 20, 2L << 30);
+    String settings =
+        """
+        queue: { minFreeBytes: %d }
+        reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
+        """
+            .formatted(Math.max(1 << 20, store.getUsableSpace() - roomBytes));
+    try (SigningNode node = new SigningNode(directory, settings)) {
+      String header = "From: a@example.net";
+      assertThat(node.send(Port.OPEN, "", "a@example.net", "b@example.org", header).code())
+          .isEqualTo(250);
+      assertThat(node.send(Port.REPORTS, "", "", "postmaster@bounces.example.com", header).code())
+          .isEqualTo(452);
+
+      String returnPath = node.arrivedAt("b@example.org").mailFrom();
+      String large = header + "\r\n\r\n" + "Much text\r\n".repeat(20_000);
+      assertThat(node.send(Port.REPORTS, "", "", returnPath, large).code()).isEqualTo(452);
+      assertThat(node.send(Port.REPORTS, "", "", returnPath, header).code())
+          .as("small mail about a known delivery")
+          .isEqualTo(250);
+    }
+  }
+}

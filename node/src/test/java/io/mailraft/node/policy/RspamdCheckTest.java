@@ -1,0 +1,107 @@
+package io.mailraft.node.policy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.node.rig.CheckedNode;
+import io.mailraft.node.rig.Rspamd;
+import io.mailraft.testkit.SmtpSink.Received;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Content checks of a node with rspamd. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RspamdCheckTest {
+  private Rspamd rspamd;
+  private CheckedNode node;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    assumeTrue(Rspamd.isInstalled(), "needs the package rspamd");
+    rspamd = new Rspamd(directory);
+    node =
+        new CheckedNode(
+            directory,
+            """
+            hooks: { checks: {
+              spam: {
+                rspamd: "%1$s",
+                secretHeaders: { Password: rspamd },
+                headers: { MTA-Tag: first },
+                actions: { greylist: "header X-Odd: 1" }
+              }
+            } }
+            """
+                .formatted(rspamd.url()));
+    node.setSecret("rspamd", "rspamd-password");
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    for (AutoCloseable part : Arrays.asList(node, rspamd)) {
+      if (part != null) {
+        part.close();
+      }
+    }
+  }
+
+  @Test
+  void rspamd_gets_client_and_envelope() throws Exception {
+    assertThat(node.send("X-Show: 1")).startsWith("250 ");
+    assertThat(node.content().replace("\r\n ", " "))
+        .contains(
+            "\r\nX-Seen: ann@example.com bob@example.net,eve@example.net 127.0.0.1 client.example"
+                + "  first\r\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "reject: Not wanted,554 5.7.1 Not wanted",
+    "reject,554 5.7.1 Spam message rejected",
+    "soft reject,451 4.7.1 Try again later",
+  })
+  void rspamd_refuses_a_message(String action, String reply) throws Exception {
+    assertThat(node.send("X-Action: " + action)).isEqualTo(reply);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "add header,X-Spam: Yes",
+    "rewrite subject,Subject: *** SPAM *** Hello",
+    "greylist,X-Odd: 1"
+  })
+  void an_action_changes_a_header_field(String action, String field) throws Exception {
+    assertThat(node.send("X-Action: " + action)).startsWith("250 ");
+    assertThat(node.content()).contains("\r\n" + field + "\r\n");
+  }
+
+  @Test
+  void changes_of_the_reply_are_applied() throws Exception {
+    assertThat(
+            node.send(
+                "X-Twice: 1",
+                "X-Twice: 2",
+                "X-Body: New text",
+                "X-Milter: {\"add_headers\": {\"X-First\": {\"value\": \"1\", \"order\": 0},"
+                    + " \"X-Last\": \"1\"}, \"remove_headers\": {\"X-Twice\": -1},"
+                    + " \"change_from\": \"new@example.com\", \"add_rcpt\": [\"more@example.net\"],"
+                    + " \"del_rcpt\": [\"bob@example.net\"]}"))
+        .startsWith("250 ");
+    Received received = node.received();
+    assertThat(received.mailFrom()).isEqualTo("new@example.com");
+    assertThat(received.recipients()).containsExactly("eve@example.net", "more@example.net");
+    assertThat(new String(received.content(), UTF_8))
+        .contains("\r\nX-First: 1\r\n", "\r\nX-Twice: 1\r\n", "\r\nX-Last: 1\r\n\r\nNew text\r\n")
+        .doesNotContain("X-Twice: 2");
+  }
+}

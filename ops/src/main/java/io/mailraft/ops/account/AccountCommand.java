@@ -1,0 +1,546 @@
+package io.mailraft.ops.account;
+
+import com.google.protobuf.MessageOrBuilder;
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AccountsGrpc.AccountsBlockingStub;
+import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.api.admin.CreateLoginRequest;
+import io.mailraft.api.admin.CreateLoginResponse;
+import io.mailraft.api.admin.EndSessionsRequest;
+import io.mailraft.api.admin.EndSessionsResponse;
+import io.mailraft.api.admin.GetAccountRequest;
+import io.mailraft.api.admin.ImportAccountsRequest;
+import io.mailraft.api.admin.ImportAccountsResponse;
+import io.mailraft.api.admin.KeyInfo;
+import io.mailraft.api.admin.ListAccountsRequest;
+import io.mailraft.api.admin.ListAccountsResponse;
+import io.mailraft.api.admin.RemoveAccountRequest;
+import io.mailraft.api.admin.RemoveKeyRequest;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SetAccountRequest;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.account.AccountOptions.AccountRole;
+import io.mailraft.ops.account.AccountOptions.Expiry;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ReasonOption;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.Terminal;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.BufferedReader;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Manages the accounts of the cluster. The script runs the commands for a users file itself. */
+@Command(
+    name = "account",
+    description = {
+      "Manages accounts and API keys. All nodes use a change within a second.",
+      "With --file FILE, the commands add, list and remove edit a users file instead. This also"
+          + " applies to -d DIR and -c FILE if these settings have access.usersFile. \"mailraft"
+          + " account add --file FILE --help\" shows the options for a users file.",
+      "Exit status: 0; 1 if the account or key is unknown or exists already; 2 if the input is"
+          + " invalid; 3 if the node cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class,
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = AccountCommand.KeyCommand.class)
+public final class AccountCommand {
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  private AccountCommand() {}
+
+  private static <T extends MessageOrBuilder> T call(
+      ServerOptions options, Function<AccountsBlockingStub, T> method) throws AdminException {
+    try (AdminClient client = options.client()) {
+      return client.accounts(options.timeout(), method);
+    }
+  }
+
+  private static boolean printsJson(
+      ServerOptions options, MessageOrBuilder response, PrintWriter out) {
+    if (options.json()) {
+      out.println(ConsoleText.json(response));
+    }
+    return options.json();
+  }
+
+  @Command(
+      name = "add",
+      description = {
+        "Creates an account. Prompts for its password, or reads the first line of standard input.",
+        "Examples: mailraft account add --generate --domain shop.example shop",
+        "          mailraft account add --role operate ann"
+      },
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int add(
+      @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
+          String name,
+      @Mixin AccountOptions account,
+      @Option(
+              names = "--generate",
+              description =
+                  "Create an API key instead of a password, and print it once, as SMTP and HTTP"
+                      + " clients send it, with commands to try it.")
+          boolean generate,
+      @Mixin ReasonOption reason,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    PrintWriter out = spec.commandLine().getOut();
+    SetAccountRequest request =
+        SetAccountRequest.newBuilder()
+            .setAccount(account.apply(AccountInfo.newBuilder().setName(name).build()))
+            .setPassword(generate ? "" : password())
+            .setCreate(true)
+            .setReason(reason.text())
+            .build();
+    AccountInfo added = call(options, accounts -> accounts.setAccount(request));
+    if (generate) {
+      AddKeyResponse key =
+          call(
+              options,
+              accounts ->
+                  accounts.addKey(
+                      AddKeyRequest.newBuilder().setAccount(name).setName("first key").build()));
+      if (!printsJson(options, key, out)) {
+        out.println(key.getUsage().stripTrailing());
+      }
+    } else {
+      var _ = printsJson(options, added, out);
+    }
+    spec.commandLine().getErr().println(ConsoleText.printable("added " + name));
+    explainLostAccess(added);
+    explainFirst(options);
+    return 0;
+  }
+
+  private void explainLostAccess(AccountInfo account) {
+    if (account.getLosingAccessCount() > 0) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              ConsoleText.printable(
+                  "These accounts lose access to the new domains of %s, or to their DKIM keys: %s. To keep it, they need --domain or --any-domain."
+                      .formatted(
+                          account.getName(), String.join(", ", account.getLosingAccessList()))));
+    }
+  }
+
+  private void explainFirst(ServerOptions options) throws AdminException {
+    if (call(options, accounts -> accounts.listAccounts(ListAccountsRequest.getDefaultInstance()))
+            .getAccountsCount()
+        == 1) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              "This is the first account of the cluster. Listeners that do not require accounts"
+                  + " still accept clients without one.");
+    }
+  }
+
+  private String password() {
+    Optional<Console> terminal = Terminal.console();
+    if (terminal.isPresent()) {
+      String first = prompt(terminal.get(), "Password: ");
+      if (!first.equals(prompt(terminal.get(), "Repeat password: "))) {
+        throw new ParameterException(spec.commandLine(), "the passwords do not match");
+      }
+      return nonEmpty(first);
+    }
+    try {
+      BufferedReader input =
+          new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      return nonEmpty(Optional.ofNullable(input.readLine()).orElse(""));
+    } catch (IOException e) {
+      throw new ParameterException(spec.commandLine(), "cannot read standard input: " + e, e);
+    }
+  }
+
+  private String nonEmpty(String password) {
+    if (password.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "the password is empty; write it to standard input, or use --generate for an API key");
+    }
+    return password;
+  }
+
+  private static String prompt(Console terminal, String prompt) {
+    return Optional.ofNullable(terminal.readPassword(prompt)).map(String::new).orElse("");
+  }
+
+  @Command(
+      name = "set",
+      description =
+          "Changes an account. Options that are not given stay as they are. Its open SMTP sessions"
+              + " end at their next message.",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int set(
+      @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
+          String name,
+      @Mixin AccountOptions account,
+      @Option(
+              names = "--password",
+              description =
+                  "Set a new password: prompts for it, or reads the first line of standard input.")
+          boolean newPassword,
+      @Mixin ReasonOption reason,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    AccountInfo before =
+        call(
+            options,
+            accounts -> accounts.getAccount(GetAccountRequest.newBuilder().setName(name).build()));
+    SetAccountRequest request =
+        SetAccountRequest.newBuilder()
+            .setAccount(account.apply(before))
+            .setPassword(newPassword ? password() : "")
+            .setReason(reason.text())
+            .build();
+    AccountInfo changed = call(options, accounts -> accounts.setAccount(request));
+    int status = print(options, changed);
+    explainLostAccess(changed);
+    return status;
+  }
+
+  @Command(
+      name = "show",
+      description = "Shows an account with its API keys.",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int show(
+      @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
+          String name,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    GetAccountRequest request = GetAccountRequest.newBuilder().setName(name).build();
+    return print(options, call(options, accounts -> accounts.getAccount(request)));
+  }
+
+  private int print(ServerOptions options, AccountInfo account) {
+    PrintWriter out = spec.commandLine().getOut();
+    if (printsJson(options, account, out)) {
+      return 0;
+    }
+    ConsoleText.Table table = new ConsoleText.Table("ACCOUNT", account.getName());
+    table.row("roles", roles(account.getRolesList()));
+    table.row("password", account.getPassword() ? "yes" : "no");
+    table.row("trust routing", account.getTrustRouting() ? "yes" : "no");
+    table.row("sender domains", domains(account));
+    table.row("zones", list(account.getZonesList()));
+    table.row("networks", list(account.getNetworksList()));
+    table.row("expires", time(account.getUntilMillis(), "never"));
+    table.row("created", time(account.getCreatedMillis(), ""));
+    table.row("last login", time(account.getLastUsedMillis(), "none"));
+    table.print(out);
+    if (account.getKeysCount() > 0) {
+      out.println();
+      ConsoleText.Table keys =
+          new ConsoleText.Table("KEY", "NAME", "ROLES", "CREATED", "EXPIRES", "LAST LOGIN");
+      for (KeyInfo key : account.getKeysList()) {
+        keys.row(
+            key.getId(),
+            key.getName(),
+            key.getRolesCount() == 0 ? "all" : roles(key.getRolesList()),
+            time(key.getCreatedMillis(), ""),
+            time(key.getUntilMillis(), "never"),
+            time(key.getLastUsedMillis(), "none"));
+      }
+      keys.print(out);
+    }
+    return 0;
+  }
+
+  private static String roles(List<Role> roles) {
+    return roles.stream()
+        .map(role -> role.name().toLowerCase(Locale.ROOT))
+        .collect(Collectors.joining(", "));
+  }
+
+  private static String domains(AccountInfo account) {
+    String own = String.join(", ", account.getDomainsList());
+    if (account.getAnyDomain()) {
+      return own.isEmpty() ? "any" : "any; reserves " + own;
+    }
+    return own.isEmpty() ? "all unreserved" : own;
+  }
+
+  private static String list(List<String> values) {
+    return values.isEmpty() ? "all" : String.join(", ", values);
+  }
+
+  private static String time(long millis, String none) {
+    return millis == 0 ? none : ConsoleText.time(millis);
+  }
+
+  @Command(
+      name = "list",
+      description = "Lists the accounts of the cluster.",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int list(@Mixin ServerOptions options) throws AdminException {
+    ListAccountsResponse.Builder all = ListAccountsResponse.newBuilder();
+    boolean more = true;
+    while (more) {
+      String after =
+          all.getAccountsCount() == 0 ? "" : all.getAccounts(all.getAccountsCount() - 1).getName();
+      ListAccountsResponse page =
+          call(
+              options,
+              accounts ->
+                  accounts.listAccounts(ListAccountsRequest.newBuilder().setAfter(after).build()));
+      all.addAllAccounts(page.getAccountsList());
+      more = page.getMore();
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (printsJson(options, all, out)) {
+      return 0;
+    }
+    if (all.getAccountsCount() == 0) {
+      out.println("The cluster has no accounts.");
+      return 0;
+    }
+    ConsoleText.Table table =
+        new ConsoleText.Table(
+            "NAME",
+            "ROLES",
+            "SENDER DOMAINS",
+            "ZONES",
+            "NETWORKS",
+            "PASSWORD",
+            "KEYS",
+            "EXPIRES",
+            "LAST LOGIN");
+    for (AccountInfo account : all.getAccountsList()) {
+      table.row(
+          account.getName(),
+          roles(account.getRolesList()),
+          domains(account),
+          list(account.getZonesList()),
+          list(account.getNetworksList()),
+          account.getPassword() ? "yes" : "no",
+          account.getKeysCount(),
+          time(account.getUntilMillis(), "never"),
+          time(account.getLastUsedMillis(), "none"));
+    }
+    table.print(out);
+    return 0;
+  }
+
+  @Command(
+      name = "remove",
+      description = "Removes an account with its API keys, and ends its sessions. Its mail stays.",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int remove(
+      @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
+          String name,
+      @Mixin ReasonOption reason,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    RemoveAccountRequest request =
+        RemoveAccountRequest.newBuilder().setName(name).setReason(reason.text()).build();
+    var _ = call(options, accounts -> accounts.removeAccount(request));
+    spec.commandLine().getErr().println(ConsoleText.printable("removed " + name));
+    return 0;
+  }
+
+  @Command(
+      name = "import",
+      description =
+          "Adds the accounts of a users file to the cluster. Accounts that exist there are not"
+              + " changed.",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int importFile(
+      @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    ImportAccountsResponse imported;
+    try {
+      ImportAccountsRequest request =
+          ImportAccountsRequest.newBuilder().setUsersFile(Files.readString(file)).build();
+      imported = call(options, accounts -> accounts.importAccounts(request));
+    } catch (IOException e) {
+      throw new ParameterException(spec.commandLine(), "cannot read " + file + ": " + e, e);
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (printsJson(options, imported, out)) {
+      return 0;
+    }
+    out.println("Accounts added: " + imported.getAdded());
+    if (imported.getExistingCount() > 0) {
+      out.println(
+          ConsoleText.printable(
+              "Not changed, because they exist in the cluster: "
+                  + String.join(", ", imported.getExistingList())));
+    }
+    out.println(
+        "Remove access.usersFile from the settings of all nodes now. Until then, an account that you"
+            + " remove from the cluster still exists in the file.");
+    return 0;
+  }
+
+  @Command(
+      name = "login",
+      description = {
+        "Prints a link that opens the web console once, within ten minutes.",
+        "Without NAME, the session is yours, with the role admin."
+      },
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int login(
+      @Parameters(
+              index = "0",
+              paramLabel = "NAME",
+              arity = "0..1",
+              description = "Account of the session.")
+          Optional<String> name,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    CreateLoginRequest request =
+        CreateLoginRequest.newBuilder().setAccount(name.orElse("")).build();
+    CreateLoginResponse login = call(options, accounts -> accounts.createLogin(request));
+    if (!printsJson(options, login, spec.commandLine().getOut())) {
+      spec.commandLine().getOut().println(login.getUrl());
+    }
+    return 0;
+  }
+
+  @Command(
+      name = "logout",
+      description = {
+        "Ends sessions of the web console on all nodes, and deletes their unused links.",
+        "Without NAME, it ends all sessions from \"mailraft account login\" without a name."
+      },
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class)
+  int logout(
+      @Parameters(
+              index = "0",
+              paramLabel = "NAME",
+              arity = "0..1",
+              description = "Account of the sessions.")
+          Optional<String> name,
+      @Option(names = "--all", description = "End all sessions, with and without an account.")
+          boolean all,
+      @Mixin ReasonOption reason,
+      @Mixin ServerOptions options)
+      throws AdminException {
+    EndSessionsRequest request =
+        EndSessionsRequest.newBuilder()
+            .setAccount(name.orElse(""))
+            .setAll(all)
+            .setReason(reason.text())
+            .build();
+    EndSessionsResponse ended = call(options, accounts -> accounts.endSessions(request));
+    PrintWriter out = spec.commandLine().getOut();
+    if (!printsJson(options, ended, out)) {
+      out.println("Sessions ended: " + ended.getSessions());
+      out.println("Unused links deleted: " + ended.getLogins());
+    }
+    return 0;
+  }
+
+  /** Manages API keys. */
+  @Command(
+      name = "key",
+      description = "Adds and removes API keys. \"mailraft account show NAME\" lists them.",
+      mixinStandardHelpOptions = true,
+      versionProvider = VersionProvider.class,
+      synopsisSubcommandLabel = "COMMAND")
+  static final class KeyCommand {
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    private KeyCommand() {}
+
+    @Command(
+        name = "add",
+        description = "Creates an API key and prints it once. It cannot be shown again.",
+        mixinStandardHelpOptions = true,
+        versionProvider = VersionProvider.class)
+    int add(
+        @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
+            String account,
+        @Option(names = "--name", paramLabel = "TEXT", description = "Purpose of the key.")
+            Optional<String> name,
+        @Option(
+                names = "--role",
+                paramLabel = "ROLE",
+                split = ",",
+                description = "Roles of the key (default: those of the account).")
+            @Nullable List<AccountRole> roles,
+        @Option(
+                names = "--expire",
+                paramLabel = "TIME",
+                converter = AccountOptions.ExpiryConverter.class,
+                description = "Time after which the key expires, like 90d (default: never).")
+            Optional<Expiry> expiry,
+        @Mixin ServerOptions options)
+        throws AdminException {
+      AddKeyRequest request =
+          AddKeyRequest.newBuilder()
+              .setAccount(account)
+              .setName(name.orElse(""))
+              .addAllRoles(
+                  Objects.requireNonNullElse(roles, List.<AccountRole>of()).stream()
+                      .map(AccountRole::toProto)
+                      .toList())
+              .setUntilMillis(expiry.map(Expiry::untilMillis).orElse(0L))
+              .build();
+      AddKeyResponse key = call(options, accounts -> accounts.addKey(request));
+      PrintWriter out = spec.commandLine().getOut();
+      if (!printsJson(options, key, out)) {
+        out.println(key.getUsage().stripTrailing());
+      }
+      return 0;
+    }
+
+    @Command(
+        name = "remove",
+        description = "Removes an API key, and ends its sessions.",
+        mixinStandardHelpOptions = true,
+        versionProvider = VersionProvider.class)
+    int remove(
+        @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
+            String account,
+        @Parameters(index = "1", paramLabel = "KEY", description = "Id of the key, like mr_...")
+            String id,
+        @Mixin ReasonOption reason,
+        @Mixin ServerOptions options)
+        throws AdminException {
+      RemoveKeyRequest request =
+          RemoveKeyRequest.newBuilder()
+              .setAccount(account)
+              .setId(id)
+              .setReason(reason.text())
+              .build();
+      var _ = call(options, accounts -> accounts.removeKey(request));
+      spec.commandLine().getErr().println(ConsoleText.printable("removed " + id));
+      return 0;
+    }
+  }
+}

@@ -1,0 +1,145 @@
+package io.mailraft.ops.account;
+
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.Role;
+import io.mailraft.config.value.Durations;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** Options with the rights and limits of an account. Those that are not given change nothing. */
+final class AccountOptions {
+  private static final String NEVER = "never";
+
+  /** Role in lower case, as in the API of accounts. */
+  enum AccountRole {
+    SEND,
+    READ,
+    OPERATE,
+    ADMIN;
+
+    Role toProto() {
+      return Role.valueOf(name());
+    }
+  }
+
+  /**
+   * Expiry of an account or key.
+   *
+   * @param untilMillis Unix milliseconds; 0: never
+   */
+  record Expiry(long untilMillis) {}
+
+  @Option(
+      names = "--role",
+      paramLabel = "ROLE",
+      split = ",",
+      description =
+          "send: own messages (default); read: also all messages of others, and the state of the"
+              + " cluster; operate: also changes them; admin: everything. Repeatable.")
+  private @Nullable List<AccountRole> roles;
+
+  @Option(names = "--read", hidden = true, description = "As --role send,read.")
+  private boolean read;
+
+  @Option(names = "--operate", hidden = true, description = "As --role send,operate.")
+  private boolean operate;
+
+  @Option(
+      names = "--trust-routing",
+      negatable = true,
+      description = "X-Sending-Zone in the messages of the account selects their zone.")
+  private Optional<Boolean> trustRouting = Optional.empty();
+
+  @Option(
+      names = "--domain",
+      paramLabel = "DOMAIN",
+      split = ",",
+      description =
+          "Sender domain that the account can use: example.com, or *.example.com for its"
+              + " subdomains. The domain is then reserved for the accounts that have it. Repeatable; '' for all that are not reserved (default).")
+  private @Nullable List<String> domains;
+
+  @Option(
+      names = "--any-domain",
+      negatable = true,
+      description =
+          "The account can use all sender domains, also those of other accounts. A later --domain without this option ends that.")
+  private Optional<Boolean> anyDomain = Optional.empty();
+
+  @Option(
+      names = "--zone",
+      paramLabel = "ZONE",
+      split = ",",
+      description = "Zone that its messages can use. Repeatable; '' for all (default).")
+  private @Nullable List<String> zones;
+
+  @Option(
+      names = "--network",
+      paramLabel = "NETWORK",
+      split = ",",
+      description = "Network of its clients, like 192.0.2.0/24. Repeatable; '' for all (default).")
+  private @Nullable List<String> networks;
+
+  @Option(
+      names = "--expire",
+      paramLabel = "TIME",
+      converter = ExpiryConverter.class,
+      description = "Time after which the account expires, like 90d, or never (default).")
+  private Optional<Expiry> expiry = Optional.empty();
+
+  /** Returns an account with the given options. */
+  AccountInfo apply(AccountInfo before) {
+    AccountInfo.Builder account = before.toBuilder();
+    if (roles != null || read || operate || account.getRolesCount() == 0) {
+      account.clearRoles();
+      Objects.requireNonNullElse(roles, List.of(AccountRole.SEND))
+          .forEach(role -> account.addRoles(role.toProto()));
+      if (read) {
+        account.addRoles(Role.READ);
+      }
+      if (operate) {
+        account.addRoles(Role.OPERATE);
+      }
+    }
+    trustRouting.ifPresent(account::setTrustRouting);
+    if (domains != null) {
+      account.clearDomains().addAllDomains(withoutEmpty(domains));
+      account.setAnyDomain(account.getAnyDomain() && account.getDomainsCount() == 0);
+    }
+    anyDomain.ifPresent(account::setAnyDomain);
+    if (zones != null) {
+      account.clearZones().addAllZones(withoutEmpty(zones));
+    }
+    if (networks != null) {
+      account.clearNetworks().addAllNetworks(withoutEmpty(networks));
+    }
+    expiry.ifPresent(given -> account.setUntilMillis(given.untilMillis()));
+    return account.build();
+  }
+
+  private static List<String> withoutEmpty(List<String> given) {
+    return given.stream().filter(text -> !text.isEmpty()).toList();
+  }
+
+  /** Parser of a time like {@code 90d}. */
+  static final class ExpiryConverter implements ITypeConverter<Expiry> {
+    @Override
+    public Expiry convert(String text) {
+      if (text.equals(NEVER)) {
+        return new Expiry(0);
+      }
+      try {
+        // Wall clock, because the account expires at a time of the calendar.
+        return new Expiry(Instant.now().plus(Durations.parse(text)).toEpochMilli());
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(String.valueOf(e.getMessage()));
+      }
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package io.mailraft.ops.account;
+
+import io.mailraft.api.admin.AuditEntry;
+import io.mailraft.api.admin.ListAuditEntriesRequest;
+import io.mailraft.api.admin.ListAuditEntriesResponse;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Shows the audit log. */
+@Command(
+    name = "audit",
+    description = {
+      "Shows who changed the cluster, when, from where and why; newest changes first.",
+      "Exit status: 0; 1 if there are no such changes; 2 if the input is invalid; 3 if the node"
+          + " cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class AuditCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "TEXT",
+      description = "Only changes that contain this text, like the name of a zone or a command.")
+  private String text = "";
+
+  @Option(names = "--account", paramLabel = "NAME", description = "Only changes by this account.")
+  private String account = "";
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "50",
+      description = "Maximum number of changes, up to 1000 (default: ${DEFAULT-VALUE}).")
+  private int limit = 50;
+
+  @Option(
+      names = "--before",
+      paramLabel = "ID",
+      description = "Continue after this entry; --output json shows the ids.")
+  private String before = "";
+
+  @Mixin private ServerOptions options = new ServerOptions();
+
+  private AuditCommand() {}
+
+  @Override
+  public Integer call() throws Exception {
+    ListAuditEntriesRequest request =
+        ListAuditEntriesRequest.newBuilder()
+            .setText(text)
+            .setAccount(account)
+            .setLimit(Math.clamp(limit, 1, 1000))
+            .setBefore(before)
+            .build();
+    ListAuditEntriesResponse response;
+    try (AdminClient client = options.client()) {
+      response = client.accounts(options.timeout(), accounts -> accounts.listAuditEntries(request));
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (options.json()) {
+      out.println(ConsoleText.json(response));
+    } else if (response.getEntriesCount() == 0) {
+      out.println("There are no such changes.");
+    } else {
+      print(response, out);
+    }
+    return response.getEntriesCount() == 0 ? ExitStatus.FAILED : 0;
+  }
+
+  private static void print(ListAuditEntriesResponse response, PrintWriter out) {
+    ConsoleText.Table table =
+        new ConsoleText.Table("TIME", "ACCOUNT", "FROM", "ACTION", "TARGET", "REASON", "ERROR");
+    for (AuditEntry entry : response.getEntriesList()) {
+      table.row(
+          ConsoleText.time(entry.getTimeMillis()),
+          entry.getAccount(),
+          entry.getAddress(),
+          entry.getAction(),
+          entry.getSettings().isEmpty()
+              ? entry.getTarget()
+              : entry.getTarget() + ": " + entry.getSettings(),
+          entry.getReason(),
+          entry.getError());
+    }
+    table.print(out);
+    if (response.getMore()) {
+      out.println();
+      out.println(
+          "There are older changes: --before "
+              + response.getEntries(response.getEntriesCount() - 1).getId());
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.mailraft.ops.backup;
+
+import io.mailraft.api.admin.CreateBackupRequest;
+import io.mailraft.api.backup.BackupEnd;
+import io.mailraft.api.backup.BackupHeader;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Writes a backup of the cluster to a file. */
+@Command(
+    name = "backup",
+    description = {
+      "Writes the state of the cluster to a file, while the cluster works: the cluster document with"
+          + " its versions, accounts, secrets, DKIM keys, the suppression list, suspensions and the"
+          + " audit log. With --queue, also the queued messages with their content.",
+      "With a passphrase, the whole file is encrypted. Without one, only the secrets are. A restore also needs the"
+          + " key for secrets, which is in a file of each node. The command prints the name of this file.",
+      "Exit status: 0; 1 if the file cannot be written; 2 if the command line is wrong; 3 if the"
+          + " node cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class BackupCommand implements Callable<Integer> {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+
+  @Parameters(
+      index = "0",
+      paramLabel = "FILE|DIR",
+      description =
+          "New file, or a directory in which the file gets a name with the time. Only its owner can"
+              + " read it.")
+  private Path target = Path.of("");
+
+  @Option(names = "--queue", description = "Includes queued messages with their content.")
+  private boolean queue;
+
+  @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() throws AdminException {
+    Instant now = Instant.now(); // Wall clock: people find a backup by the time in its name.
+    Path file =
+        Files.isDirectory(target)
+            ? target.resolve("mailraft-" + TIME.format(now) + ".backup")
+            : target;
+    Optional<BackupCipher> cipher = passphrase.forWriting().map(BackupCipher::create);
+    try (AdminClient client = options.client()) {
+      print(file, write(client, file.toAbsolutePath(), cipher));
+      return 0;
+    } catch (FileAlreadyExistsException e) {
+      spec.commandLine().getErr().println("mailraft: " + file + " exists; choose another name");
+      return ExitStatus.FAILED;
+    } catch (IOException e) {
+      spec.commandLine()
+          .getErr()
+          .println("mailraft: no backup written to " + file + ": " + e.getMessage());
+      return ExitStatus.FAILED;
+    }
+  }
+
+  /** Writes to a temporary file first, so that the file is complete whenever it exists. */
+  private BackupFile write(AdminClient client, Path file, Optional<BackupCipher> cipher)
+      throws AdminException, IOException {
+    if (Files.exists(file)) {
+      throw new FileAlreadyExistsException(file.toString());
+    }
+    Path directory = Objects.requireNonNull(file.getParent());
+    Path temporary = Files.createTempFile(directory, ".mailraft-", ".partial"); // has mode 0600
+    temporary.toFile().deleteOnExit(); // if the command is interrupted
+    try {
+      try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
+        CreateBackupRequest request =
+            CreateBackupRequest.newBuilder().setAuthor(CurrentUser.name()).setQueue(queue).build();
+        OutputStream out = Channels.newOutputStream(channel);
+        if (cipher.isPresent()) {
+          try (OutputStream encrypting = cipher.get().encrypt(out)) {
+            client.createBackup(request, encrypting);
+          }
+        } else {
+          client.createBackup(request, out);
+        }
+        channel.force(true);
+      }
+      BackupFile checked = new BackupFile(temporary, cipher);
+      Files.move(temporary, file);
+      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+        channel.force(true);
+      }
+      return checked;
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+  }
+
+  private void print(Path file, BackupFile backup) throws IOException {
+    BackupHeader header = backup.header();
+    BackupEnd end = backup.end();
+    PrintWriter out = spec.commandLine().getOut();
+    out.println(
+        "%s: %d bytes, %d versions of the cluster document, %d entries, %s"
+            .formatted(
+                file,
+                Files.size(file),
+                end.getDocuments(),
+                end.getEntries(),
+                header.getQueue()
+                    ? end.getMessages() + " messages"
+                    : "no messages (--queue includes them)"));
+    out.println(
+        "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
+            .formatted(header.getSecretsKeyFile(), header.getNode()));
+    if (!backup.isEncrypted()) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              "mailraft: warning: the backup is not encrypted, so whoever gets the file can read %sthe cluster document, the suppression list and the hashes of passwords; use %s"
+                  .formatted(
+                      header.getQueue() ? "the queued mail, " : "", PassphraseOptions.SOURCES));
+    }
+  }
+}

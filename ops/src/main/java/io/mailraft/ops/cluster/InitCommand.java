@@ -1,0 +1,67 @@
+package io.mailraft.ops.cluster;
+
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Creates the settings of a new node. */
+@Command(
+    name = "init",
+    description = {
+      "Writes DIR/mailraft.yaml with comments. The node works without changes: start it with"
+          + " \"mailraft start -d DIR\".",
+      "Exit status: 0, 1 if the file exists or cannot be written."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class InitCommand implements Callable<Integer> {
+  private static final String FILE = "mailraft.yaml";
+
+  @Parameters(paramLabel = "DIR", description = "Directory of the node; created if missing.")
+  private Path directory = Path.of("");
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() {
+    Path file = directory.resolve(FILE);
+    try (InputStream template = InitCommand.class.getResourceAsStream(FILE)) {
+      if (template == null) {
+        throw new IOException(FILE + " is missing from this build");
+      }
+      boolean isNew = Files.notExists(directory);
+      Files.createDirectories(directory);
+      Files.copy(template, file);
+      // Commands run with a umask for secrets. These are none, and node.user must read them.
+      if (isNew) {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+      }
+      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+    } catch (FileAlreadyExistsException e) {
+      return failed(e.getFile() + " exists already; nothing was changed");
+    } catch (IOException e) {
+      return failed("cannot write " + file + ": " + e);
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    out.println("created " + file);
+    out.println("start the node with: mailraft start -d " + directory);
+    return 0;
+  }
+
+  private int failed(String reason) {
+    spec.commandLine().getErr().println("mailraft: " + ConsoleText.printable(reason));
+    return ExitStatus.FAILED;
+  }
+}

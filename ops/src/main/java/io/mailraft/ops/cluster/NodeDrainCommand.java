@@ -1,0 +1,164 @@
+package io.mailraft.ops.cluster;
+
+import io.mailraft.api.admin.DrainNodeRequest;
+import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.NodeDrain;
+import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.UnreachableException;
+import io.mailraft.config.value.Durations;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.VersionProvider;
+import io.mailraft.ops.message.OrderOptions;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Drains a node, and waits until it can be stopped. */
+@Command(
+    name = "drain",
+    description = {
+      "Drains a node before a stop or a repair, and waits until it has completed its deliveries and"
+          + " leads no group. The other nodes take over its mail. A draining node still accepts and"
+          + " stores mail. The drain survives restarts; \"mailraft node undrain\" ends it.",
+      "Exit status: 0 if the node has drained; 1 if it is unknown, if mail of a zone would wait, or"
+          + " if it still drains after --wait; 2 if the command line is wrong; 3 if the node selected"
+          + " by --server cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+final class NodeDrainCommand implements Callable<Integer> {
+  private static final long INTERVAL_MILLIS = 500;
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "Name of the node.")
+  private String node = "";
+
+  @Option(
+      names = "--until-restart",
+      description = "End the drain when the node starts again, as after an upgrade.")
+  private boolean untilRestart;
+
+  @Option(
+      names = "--force",
+      description = "Also drain the last node that delivers for a zone. Its mail waits.")
+  private boolean force;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "TIME",
+      defaultValue = "5m",
+      description =
+          "Time after which the command ends while the drain continues (default: ${DEFAULT-VALUE});"
+              + " 0s: do not wait.")
+  private String wait = "5m";
+
+  @Mixin private OrderOptions options = new OrderOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() throws AdminException, InterruptedException {
+    Duration waitMax;
+    try {
+      waitMax = Durations.parse(wait);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), "--wait: " + e.getMessage(), e);
+    }
+    DrainNodeRequest request =
+        DrainNodeRequest.newBuilder()
+            .setNode(node)
+            .setAuthor(options.author())
+            .setReason(options.reason())
+            .setUntilRestart(untilRestart)
+            .setForce(force)
+            .build();
+    try (AdminClient client = options.server().client()) {
+      var _ = client.nodes(options.server().timeout(), stub -> stub.drain(request));
+      return await(client, waitMax);
+    }
+  }
+
+  private int await(AdminClient client, Duration waitMax)
+      throws AdminException, InterruptedException {
+    PrintWriter out = spec.commandLine().getOut();
+    long end = System.nanoTime() + waitMax.toNanos();
+    String printed = "";
+    while (true) {
+      StatusResponse status;
+      try {
+        status = client.status(options.server().timeout());
+      } catch (UnreachableException e) {
+        if (System.nanoTime() - end >= 0) {
+          throw e;
+        }
+        TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The drain continues meanwhile.
+        continue;
+      }
+      Optional<NodeDrain> drain =
+          status.getNodesList().stream()
+              .filter(each -> each.getName().equals(node) && each.hasDrain())
+              .map(NodeStatus::getDrain)
+              .findFirst();
+      boolean isDone = drain.filter(NodeDrain::getDone).isPresent();
+      boolean isLast = isDone || drain.isEmpty() || System.nanoTime() - end >= 0;
+      if (options.server().json()) {
+        if (isLast) {
+          out.println(ConsoleText.json(drain.orElse(NodeDrain.getDefaultInstance())));
+        }
+      } else {
+        String text = text(status, drain);
+        if (!text.equals(printed)) {
+          out.println(ConsoleText.printable(text));
+          printed = text;
+        }
+      }
+      if (isLast) {
+        return isDone || (waitMax.isZero() && drain.isPresent()) ? 0 : ExitStatus.FAILED;
+      }
+      TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
+    }
+  }
+
+  private String text(StatusResponse status, Optional<NodeDrain> drain) {
+    if (drain.isEmpty()) {
+      return node + " does not drain any more: it was started again, or another operator ended it";
+    }
+    if (drain.get().getDone()) {
+      return node + " has drained" + majorityWarning(status).orElse(", and can be stopped");
+    }
+    List<String> leads =
+        status.getGroupsList().stream()
+            .filter(group -> group.getLeader().equals(node))
+            .map(GroupStatus::getName)
+            .toList();
+    return node
+        + " drains: "
+        + drain.get().getDeliveries()
+        + " deliveries left"
+        + (leads.isEmpty() ? "" : ", leads " + String.join(", ", leads));
+  }
+
+  /** Returns a warning if the cluster would accept no mail without this node. */
+  private Optional<String> majorityWarning(StatusResponse status) {
+    List<NodeStatus> nodes = status.getNodesList();
+    long others =
+        nodes.stream().filter(each -> each.getLive() && !each.getName().equals(node)).count();
+    return others > nodes.size() / 2
+        ? Optional.empty()
+        : Optional.of(
+            "; do not stop it now: %d of %d nodes would be left, which is no majority"
+                .formatted(others, nodes.size()));
+  }
+}

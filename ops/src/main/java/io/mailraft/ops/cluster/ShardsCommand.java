@@ -1,0 +1,168 @@
+package io.mailraft.ops.cluster;
+
+import io.mailraft.api.admin.AddShardsRequest;
+import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.SetReplicasRequest;
+import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.CurrentUser;
+import io.mailraft.api.client.UnreachableException;
+import io.mailraft.config.value.Durations;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Shows the shards, or increases their number or that of their replicas. */
+@Command(
+    name = "shards",
+    description = {
+      "Shows the shards, among which the queue is divided, or increases their number. Nodes open new"
+          + " shards while they run, and store new mail in them. The number can never be reduced.",
+      "Each shard has replicas on several nodes. The other nodes use its mail through them.",
+      "Exit status: 0 if the cluster has this number of shards or replicas, and all are in use; 1 if"
+          + " not; 2 if the command line is wrong; 3 if the node selected by --server"
+          + " cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class ShardsCommand implements Callable<Integer> {
+  private static final long INTERVAL_MILLIS = 200;
+
+  @Option(
+      names = "--increase-to",
+      paramLabel = "NUMBER",
+      description = "Number of shards after the change, at most 16.")
+  private int number;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "NUMBER",
+      description =
+          "Number of nodes that store each shard, 3 to 9. With fewer nodes, all of them do. Can only"
+              + " be less than now if no shard has more.")
+  private int replicas;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "TIME",
+      defaultValue = "1m",
+      description =
+          "Time after which the command ends if a new shard or replica is not in use (default:"
+              + " ${DEFAULT-VALUE}); 0s: do not wait.")
+  private String wait = "1m";
+
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() throws AdminException, InterruptedException {
+    Duration waitMax;
+    try {
+      waitMax = Durations.parse(wait);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), "--wait: " + e.getMessage(), e);
+    }
+    try (AdminClient client = options.client()) {
+      boolean isGrowing = spec.commandLine().getParseResult().hasMatchedOption("--increase-to");
+      if (spec.commandLine().getParseResult().hasMatchedOption("--replicas")) {
+        if (isGrowing) {
+          throw new ParameterException(
+              spec.commandLine(), "--increase-to and --replicas need two commands");
+        }
+        SetReplicasRequest request =
+            SetReplicasRequest.newBuilder()
+                .setReplicas(replicas)
+                .setAuthor(CurrentUser.name())
+                .build();
+        var _ = client.nodes(options.timeout(), stub -> stub.setReplicas(request));
+        return await(client, waitMax);
+      }
+      if (!isGrowing) {
+        print(client.status(options.timeout()));
+        return 0;
+      }
+      AddShardsRequest request =
+          AddShardsRequest.newBuilder().setShards(number).setAuthor(CurrentUser.name()).build();
+      var _ = client.nodes(options.timeout(), stub -> stub.addShards(request));
+      return await(client, waitMax);
+    }
+  }
+
+  /** Waits until the node stores new mail in all shards, and all replicas are complete. */
+  private int await(AdminClient client, Duration waitMax)
+      throws AdminException, InterruptedException {
+    long end = System.nanoTime() + waitMax.toNanos();
+    while (true) {
+      boolean isLast = System.nanoTime() - end >= 0;
+      try {
+        StatusResponse status = client.status(options.timeout());
+        int nodes = Math.min(replicas, status.getNodesCount());
+        boolean isDone =
+            shards(status) >= number
+                && status.getGroupsList().stream()
+                    .allMatch(
+                        group -> group.getReplicasCount() >= nodes && group.getCopyingCount() == 0);
+        if (isDone || isLast) {
+          print(status);
+          return isDone || waitMax.isZero() ? 0 : ExitStatus.FAILED;
+        }
+      } catch (UnreachableException e) {
+        if (isLast) {
+          throw e;
+        }
+      }
+      TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
+    }
+  }
+
+  /** Returns the number of shards in use. The first group is the control group. */
+  private static int shards(StatusResponse status) {
+    return status.getGroupsCount() - 1;
+  }
+
+  /** Returns the nodes with a replica, for a table. */
+  static String replicas(GroupStatus group) {
+    String complete = String.join(",", group.getReplicasList());
+    return group.getCopyingCount() == 0
+        ? complete
+        : complete + " (copying: " + String.join(",", group.getCopyingList()) + ")";
+  }
+
+  private void print(StatusResponse status) {
+    PrintWriter out = spec.commandLine().getOut();
+    if (options.json()) {
+      out.println(
+          ConsoleText.json(
+              StatusResponse.newBuilder()
+                  .addAllGroups(status.getGroupsList().subList(1, status.getGroupsCount()))
+                  .build()));
+      return;
+    }
+    ConsoleText.Table shards = new ConsoleText.Table("SHARD", "LEADER", "REPLICAS");
+    for (GroupStatus group : status.getGroupsList().subList(1, status.getGroupsCount())) {
+      shards.row(
+          group.getName(),
+          group.getLeader().isEmpty() ? "unknown" : group.getLeader(),
+          replicas(group));
+    }
+    shards.print(out);
+    if (shards(status) < number) {
+      out.println(
+          "The cluster gets "
+              + number
+              + " shards; the others are used as soon as a majority of the nodes has opened them");
+    }
+  }
+}

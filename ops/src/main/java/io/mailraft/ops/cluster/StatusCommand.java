@@ -1,0 +1,227 @@
+package io.mailraft.ops.cluster;
+
+import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.ListProblemsRequest;
+import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.admin.Suspension;
+import io.mailraft.api.admin.ZoneStatus;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import io.mailraft.ops.diagnose.TopCommand;
+import io.mailraft.ops.message.SuspensionOptions;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** Shows nodes, Raft groups and zones. */
+@Command(
+    name = "status",
+    description = {
+      "Shows the nodes, Raft groups, zones and problems of the cluster, as one node sees them.",
+      "Exit status: 0 if the node is ready and all nodes are live, 1 if not, 3 if the node cannot"
+          + " be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class StatusCommand implements Callable<Integer> {
+  /** Time for the problems, because the node asks others for them, and some may be down. */
+  private static final Duration PROBLEMS_TIMEOUT = Duration.ofMillis(500);
+
+  private static final int PROBLEMS_MAX = 5;
+
+  /** Kinds of problems that the first line, the notices and the tables show. */
+  private static final Set<String> SHOWN =
+      Set.of(
+          "no-majority",
+          "node-down",
+          "zone-unserved",
+          "source-blocked",
+          "automatic-action",
+          "suspended",
+          "webhook",
+          "notice");
+
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() throws AdminException {
+    PrintWriter out = spec.commandLine().getOut();
+    StatusResponse status;
+    try (AdminClient client = options.client()) {
+      status = client.status(options.timeout());
+      if (options.json()) {
+        out.println(ConsoleText.json(status));
+      } else {
+        print(status, out);
+        printProblems(client, out);
+      }
+    }
+    boolean isComplete = status.getNodesList().stream().allMatch(NodeStatus::getLive);
+    return status.getReady() && isComplete ? 0 : ExitStatus.FAILED;
+  }
+
+  private static void print(StatusResponse status, PrintWriter out) {
+    out.println(
+        ConsoleText.printable(
+            status.getNode()
+                + " of cluster "
+                + status.getCluster()
+                + ", version "
+                + status.getVersion()
+                + ": "
+                + (status.getReady() ? "ready" : "not ready: " + status.getReason())));
+    status
+        .getNoticesList()
+        .forEach(notice -> out.println(ConsoleText.printable("notice: " + notice)));
+    if (!status.getDnssec().isEmpty()) {
+      out.println(ConsoleText.printable("DNSSEC " + status.getDnssec()));
+    }
+    out.println();
+    ConsoleText.Table nodes =
+        new ConsoleText.Table(
+            "NODE", "LIVE", "EPOCH", "VERSION", "RAFT", "ADMIN", "HTTP", "SMTP", "SOURCES");
+    for (NodeStatus node : status.getNodesList()) {
+      nodes.row(
+          node.getName(),
+          liveness(node),
+          Long.toUnsignedString(node.getEpoch()),
+          node.getVersion(),
+          node.getRaft(),
+          node.getAdmin(),
+          node.getHttp(),
+          String.join(",", node.getSmtpList()),
+          String.join(",", node.getSourcesList()));
+    }
+    nodes.print(out);
+    out.println();
+    ConsoleText.Table groups =
+        new ConsoleText.Table("GROUP", "LEADER", "TERM", "APPLIED", "COMMITTED", "REPLICAS");
+    for (GroupStatus group : status.getGroupsList()) {
+      groups.row(
+          group.getName(),
+          group.getLeader().isEmpty() ? "unknown" : group.getLeader(),
+          Long.toUnsignedString(group.getTerm()),
+          Long.toUnsignedString(group.getAppliedIndex()),
+          Long.toUnsignedString(group.getCommitIndex()),
+          ShardsCommand.replicas(group));
+    }
+    groups.print(out);
+    out.println();
+    ConsoleText.Table zones =
+        new ConsoleText.Table("ZONE", "QUEUED", "CLAIMED", "DEFERRED", "HELD", "CONNECTIONS");
+    for (ZoneStatus zone : status.getZonesList()) {
+      zones.row(
+          zone.getName(),
+          zone.getQueued(),
+          zone.getClaimed(),
+          zone.getDeferred(),
+          zone.getHeld(),
+          servers(zone));
+    }
+    zones.print(out);
+    if (status.getSuspensionsCount() > 0) {
+      out.println();
+      ConsoleText.Table suspensions =
+          new ConsoleText.Table("SUSPENDED", "NAME", "SINCE", "UNTIL", "AUTHOR", "REASON");
+      for (Suspension suspension : status.getSuspensionsList()) {
+        suspensions.row(
+            suspension.getKind(),
+            suspension.getName(),
+            ConsoleText.time(suspension.getSinceMillis()),
+            suspension.getUntilMillis() == 0
+                ? "no end"
+                : ConsoleText.time(suspension.getUntilMillis()),
+            suspension.getAuthor(),
+            suspension.getReason());
+      }
+      suspensions.print(out);
+    }
+    if (status.getActionsCount() > 0) {
+      out.println();
+      ConsoleText.Table actions =
+          new ConsoleText.Table("AUTOMATIC ACTION", "SITE", "SINCE", "UNTIL", "REASON");
+      for (AutomaticAction action : status.getActionsList()) {
+        actions.row(
+            SuspensionOptions.effect(action),
+            action.getSite(),
+            ConsoleText.time(action.getSinceMillis()),
+            action.getRate().isEmpty()
+                ? ConsoleText.time(action.getUntilMillis())
+                : "recovers step by step",
+            action.getCategory() + ": " + action.getReply());
+      }
+      actions.print(out);
+    }
+  }
+
+  /** Prints the problems that the tables do not show. */
+  private static void printProblems(AdminClient client, PrintWriter out) {
+    List<Problem> problems;
+    try {
+      problems =
+          client
+              .traffic(
+                  PROBLEMS_TIMEOUT,
+                  stub -> stub.listProblems(ListProblemsRequest.getDefaultInstance()))
+              .getProblemsList()
+              .stream()
+              .filter(problem -> !SHOWN.contains(problem.getKind()))
+              .toList();
+    } catch (AdminException e) {
+      out.println();
+      out.println("Problems are not known yet: see \"mailraft top\"");
+      return;
+    }
+    if (!problems.isEmpty()) {
+      out.println();
+      problems.stream()
+          .limit(PROBLEMS_MAX)
+          .forEach(problem -> out.println(ConsoleText.printable(TopCommand.line(problem))));
+      if (problems.size() > PROBLEMS_MAX) {
+        out.println("   " + (problems.size() - PROBLEMS_MAX) + " more: mailraft top --once");
+      }
+    }
+  }
+
+  private static String liveness(NodeStatus node) {
+    String live = node.getUnknown() ? "unknown" : node.getLive() ? "yes" : "no";
+    return switch (node.getMember()) {
+      case MEMBER_JOINING -> live + ", joining";
+      case MEMBER_REMOVING -> live + ", leaving";
+      default -> node.hasDrain() ? live + ", draining" : live;
+    };
+  }
+
+  /** Returns the nodes that serve a zone, with the number of connections of each. */
+  private static String servers(ZoneStatus zone) {
+    if (!zone.getReroutedTo().isEmpty()) {
+      return "removed, mail moves to " + zone.getReroutedTo();
+    }
+    if (zone.hasSuspension()) {
+      return "SUSPENDED";
+    }
+    if (zone.getUnserved()) {
+      return zone.getSuspendedSourcesCount() == 0
+          ? "UNSERVED"
+          : "UNSERVED: suspended source " + String.join(", ", zone.getSuspendedSourcesList());
+    }
+    return zone.getServersList().stream()
+        .map(server -> server.getNode() + ":" + server.getConnections())
+        .collect(Collectors.joining(" "));
+  }
+}

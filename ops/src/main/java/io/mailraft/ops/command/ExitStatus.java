@@ -1,0 +1,15 @@
+package io.mailraft.ops.command;
+
+/** Exit statuses of commands, in addition to 0 for success and 2 for invalid arguments. */
+public final class ExitStatus {
+  /** Exit status if a check was negative or the request had no effect. */
+  public static final int FAILED = 1;
+
+  /** Exit status if the node cannot be reached. */
+  public static final int UNREACHABLE = 3;
+
+  /** Exit status after an internal error (EX_SOFTWARE of sysexits.h). */
+  public static final int INTERNAL = 70;
+
+  private ExitStatus() {}
+}

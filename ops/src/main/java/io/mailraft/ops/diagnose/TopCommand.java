@@ -1,0 +1,327 @@
+package io.mailraft.ops.diagnose;
+
+import io.mailraft.api.admin.GetTrafficRequest;
+import io.mailraft.api.admin.GetTrafficResponse;
+import io.mailraft.api.admin.ListProblemsRequest;
+import io.mailraft.api.admin.ListProblemsResponse;
+import io.mailraft.api.admin.ListSitesRequest;
+import io.mailraft.api.admin.ListSitesResponse;
+import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.Site;
+import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.admin.SummarizeQueueRequest;
+import io.mailraft.api.admin.SummarizeQueueResponse;
+import io.mailraft.api.admin.TrafficMinute;
+import io.mailraft.api.admin.ZoneStatus;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.UnreachableException;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.Terminal;
+import io.mailraft.ops.command.VersionProvider;
+import io.mailraft.ops.message.QueueCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Shows live rates, the backlog, the worst sites and the problems of the cluster. */
+@Command(
+    name = "top",
+    description = {
+      "Shows the rates of the last minute, the backlog, the sites with the most refusals and the"
+          + " problems of the cluster. The screen is redrawn until q or Ctrl-C is pressed.",
+      "Prints once with --once, with --output json, or if the output is no terminal.",
+      "Exit status: 0; 3 if the node cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class TopCommand implements Callable<Integer> {
+  private static final int SITES = 4;
+  private static final int ZONES = 3;
+  private static final int DOMAINS = 4;
+
+  /** On a terminal, so that the tables below stay visible in 24 lines. */
+  private static final int PROBLEMS_MAX = 4;
+
+  private static final int COUNT_TRIES = 10;
+  private static final int COUNT_INTERVAL_MILLIS = 200;
+  private static final int REASON_CHARS = 60;
+
+  @Option(names = "--once", description = "Print once, also on a terminal.")
+  private boolean once;
+
+  @Option(
+      names = "--interval",
+      paramLabel = "SECONDS",
+      defaultValue = "2",
+      description = "Time between two updates, 1 to 25 s (default: ${DEFAULT-VALUE}).")
+  private int intervalSeconds = 2;
+
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  /** State of the cluster at one moment. */
+  private record View(
+      StatusResponse status,
+      GetTrafficResponse traffic,
+      ListSitesResponse sites,
+      SummarizeQueueResponse domains,
+      ListProblemsResponse problems) {}
+
+  @Override
+  public Integer call() throws AdminException, IOException {
+    if (intervalSeconds < 1 || intervalSeconds > 25) {
+      throw new ParameterException(spec.commandLine(), "--interval: must be 1 to 25 seconds");
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    boolean terminal = Terminal.console().isPresent();
+    try (AdminClient client = options.client()) {
+      boolean live = terminal && !once && !options.json();
+      if (!live) {
+        awaitCounts(client);
+      }
+      View view = read(client);
+      if (options.json()) {
+        out.println(json(view));
+      } else if (live) {
+        follow(client, view, out);
+      } else {
+        lines(view, Integer.MAX_VALUE).forEach(out::println);
+      }
+      return 0;
+    }
+  }
+
+  private void follow(AdminClient client, View first, PrintWriter out)
+      throws IOException, AdminException {
+    List<String> lines = lines(first, PROBLEMS_MAX);
+    try (TerminalScreen screen = new TerminalScreen(out, intervalSeconds)) {
+      while (true) {
+        screen.draw(lines);
+        if (screen.isEnded()) {
+          return;
+        }
+        try {
+          lines = lines(read(client), PROBLEMS_MAX);
+        } catch (UnreachableException e) {
+          // The node may only be restarting. The last values stay visible.
+          List<String> old = new ArrayList<>(lines);
+          old.set(0, ConsoleText.printable("NO ANSWER, retrying: " + e.getMessage()));
+          lines = old;
+        }
+      }
+    }
+  }
+
+  private View read(AdminClient client) throws AdminException {
+    return new View(
+        client.status(options.timeout()),
+        client.traffic(
+            options.timeout(),
+            stub -> stub.getTraffic(GetTrafficRequest.newBuilder().setMinutes(60).build())),
+        client.traffic(
+            options.timeout(),
+            stub -> stub.listSites(ListSitesRequest.newBuilder().setLimit(SITES).build())),
+        domains(client, options.timeout()),
+        client.traffic(
+            options.timeout(),
+            stub -> stub.listProblems(ListProblemsRequest.getDefaultInstance())));
+  }
+
+  private static SummarizeQueueResponse domains(AdminClient client, Duration timeout)
+      throws AdminException {
+    return client.queue(
+        timeout,
+        stub -> stub.summarizeQueue(SummarizeQueueRequest.newBuilder().setLimit(DOMAINS).build()));
+  }
+
+  /** Waits until the node has counted the ages and reasons of a short queue. */
+  private void awaitCounts(AdminClient client) throws AdminException {
+    try {
+      for (int i = 0;
+          i < COUNT_TRIES && domains(client, options.timeout()).getAgesMillis() == 0;
+          i++) {
+        TimeUnit.MILLISECONDS.sleep(COUNT_INTERVAL_MILLIS); // The node has no event for it.
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static String json(View view) {
+    return "{\"traffic\": %s,\n\"sites\": %s,\n\"domains\": %s,\n\"problems\": %s,\n\"status\": %s}"
+        .formatted(
+            ConsoleText.json(view.traffic()),
+            ConsoleText.json(view.sites()),
+            ConsoleText.json(view.domains()),
+            ConsoleText.json(view.problems()),
+            ConsoleText.json(view.status()));
+  }
+
+  /** Returns the first line: the time, the nodes, and whether the node is ready. */
+  public static String headline(StatusResponse status) {
+    long live = status.getNodesList().stream().filter(NodeStatus::getLive).count();
+    long unknown = status.getNodesList().stream().filter(NodeStatus::getUnknown).count();
+    String draining =
+        status.getNodesList().stream()
+            .filter(NodeStatus::hasDrain)
+            .map(NodeStatus::getName)
+            .collect(Collectors.joining(" "));
+    return "%s  %s: %d of %d nodes live%s%s, %s"
+        .formatted(
+            Instant.now().truncatedTo(ChronoUnit.SECONDS), // for the reader's calendar
+            status.getCluster(),
+            live,
+            status.getNodesCount(),
+            unknown == 0 ? "" : " (" + unknown + " unknown)",
+            draining.isEmpty() ? "" : ", draining: " + draining,
+            status.getReady()
+                ? "ready"
+                : status.getNode() + " is not ready: " + status.getReason());
+  }
+
+  private static List<String> lines(View view, int problemsMax) {
+    StatusResponse status = view.status();
+    StringWriter text = new StringWriter();
+    PrintWriter out = new PrintWriter(text);
+    out.println(ConsoleText.printable(headline(status)));
+    List<Problem> problems = view.problems().getProblemsList();
+    problems.stream()
+        .limit(problemsMax)
+        .forEach(problem -> out.println(ConsoleText.printable(line(problem))));
+    if (problems.size() > problemsMax) {
+      out.println("   " + (problems.size() - problemsMax) + " more: mailraft top --once");
+    }
+    ConsoleText.Table rates =
+        new ConsoleText.Table("DELIVERIES", "ACCEPTED", "DELIVERED", "DEFERRED", "BOUNCED");
+    rates(rates, "last minute", view.traffic().getLast());
+    rates(
+        rates,
+        "last hour",
+        view.traffic().getMinutesList().stream()
+            .reduce(TrafficMinute.getDefaultInstance(), TopCommand::sum));
+    rates(rates, "last 24 h", view.traffic().getDay());
+    rates.print(out);
+    ConsoleText.Table zones =
+        new ConsoleText.Table("ZONE", "QUEUED", "CLAIMED", "DEFERRED", "HELD", "STATE");
+    status.getZonesList().stream()
+        .sorted(Comparator.comparingLong(TopCommand::backlog).reversed())
+        .limit(ZONES)
+        .forEach(
+            zone ->
+                zones.row(
+                    zone.getName(),
+                    zone.getQueued(),
+                    zone.getClaimed(),
+                    zone.getDeferred(),
+                    zone.getHeld(),
+                    zone.hasSuspension() ? "SUSPENDED" : zone.getUnserved() ? "UNSERVED" : "ok"));
+    zones.print(out);
+    if (view.domains().getRowsCount() > 0) {
+      ConsoleText.Table domains = new ConsoleText.Table("DOMAIN", "WAITING", "OLDEST", "REASON");
+      view.domains()
+          .getRowsList()
+          .forEach(
+              row ->
+                  domains.row(
+                      row.getName(),
+                      QueueCommand.total(row),
+                      age(row.getOldestMillis(), view.domains().getAgesMillis()),
+                      ConsoleText.shortened(row.getReply(), REASON_CHARS)));
+      domains.print(out);
+    }
+    if (view.sites().getSitesCount() > 0) {
+      ConsoleText.Table sites =
+          new ConsoleText.Table(
+              "SITE", "ZONE", "SENT/MIN", "FAILED/MIN", "WAITING", "STATE", "REASON");
+      view.sites()
+          .getSitesList()
+          .forEach(
+              site ->
+                  sites.row(
+                      site.getName(),
+                      site.getZone(),
+                      site.getDeliveredPerMinute(),
+                      site.getDeferredPerMinute() + site.getBouncedPerMinute(),
+                      site.getWaiting(),
+                      site.getState(),
+                      reason(site)));
+      sites.print(out);
+    }
+    if (!view.sites().getMissingNodesList().isEmpty()) {
+      out.println("no answer from " + String.join(", ", view.sites().getMissingNodesList()));
+    }
+    out.flush();
+    return text.toString().lines().collect(Collectors.toList());
+  }
+
+  private static long backlog(ZoneStatus zone) {
+    return zone.getQueued() + zone.getClaimed() + zone.getDeferred() + zone.getHeld();
+  }
+
+  private static String reason(Site site) {
+    return ConsoleText.shortened(
+        site.getReason().isEmpty() ? site.getLastRefusal() : site.getReason(), REASON_CHARS);
+  }
+
+  /** Returns an age like 2h; empty if the node has not counted yet. */
+  private static String age(long sinceMillis, long nowMillis) {
+    long minutes = TimeUnit.MILLISECONDS.toMinutes(nowMillis - sinceMillis);
+    if (sinceMillis == 0 || nowMillis == 0) {
+      return "";
+    }
+    return minutes < 120
+        ? minutes + "m"
+        : minutes < 2_880 ? minutes / 60 + "h" : minutes / 1_440 + "d";
+  }
+
+  /** Describes a problem in one line. */
+  public static String line(Problem problem) {
+    String mark =
+        switch (problem.getSeverity()) {
+          case "critical" -> "!! ";
+          case "warning" -> "!  ";
+          default -> "-  ";
+        };
+    return mark
+        + problem.getText()
+        + (problem.getDeliveries() > 0 ? " (" + problem.getDeliveries() + " wait)" : "")
+        + (problem.getCause().isEmpty() ? "" : ": " + problem.getCause());
+  }
+
+  private static void rates(ConsoleText.Table table, String name, TrafficMinute counts) {
+    table.row(
+        name + (counts.getIncomplete() ? " (partly)" : ""),
+        counts.getAccepted(),
+        counts.getDelivered(),
+        counts.getDeferred(),
+        counts.getBounced());
+  }
+
+  private static TrafficMinute sum(TrafficMinute a, TrafficMinute b) {
+    return TrafficMinute.newBuilder()
+        .setAccepted(a.getAccepted() + b.getAccepted())
+        .setDelivered(a.getDelivered() + b.getDelivered())
+        .setDeferred(a.getDeferred() + b.getDeferred())
+        .setBounced(a.getBounced() + b.getBounced())
+        .setIncomplete(a.getIncomplete() || b.getIncomplete())
+        .build();
+  }
+}

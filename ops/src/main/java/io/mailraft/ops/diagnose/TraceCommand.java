@@ -1,0 +1,113 @@
+package io.mailraft.ops.diagnose;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.JsonFormat;
+import io.mailraft.api.admin.TraceLine;
+import io.mailraft.api.admin.TraceRequest;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Prints SMTP conversations while they happen. */
+@Command(
+    name = "trace",
+    description = {
+      "Prints the next SMTP conversations with a site, from all nodes, while they happen. Passwords"
+          + " and the content of messages are left out.",
+      "Exit status: 0 after the last conversation; 2 if the command line is wrong, 3 if the node"
+          + " cannot be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class TraceCommand implements Callable<Integer> {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  @Parameters(
+      index = "0",
+      paramLabel = "SITE",
+      description =
+          "MX host, *. and a domain for all hosts below, an address, or a recipient domain.")
+  private String site = "";
+
+  @Option(
+      names = {"-n", "--conversations"},
+      paramLabel = "NUMBER",
+      defaultValue = "1",
+      description = "Number of conversations, 1 to 100 (default: ${DEFAULT-VALUE}).")
+  private int conversations = 1;
+
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  private int last;
+
+  @Override
+  public Integer call() throws AdminException {
+    PrintWriter out = spec.commandLine().getOut();
+    try (AdminClient client = options.client()) {
+      client.trace(
+          TraceRequest.newBuilder().setSite(site).setConversations(conversations).build(),
+          line -> print(line, out));
+      return 0;
+    }
+  }
+
+  private void print(TraceLine line, PrintWriter out) {
+    if (options.json()) {
+      try {
+        out.println(JsonFormat.printer().omittingInsignificantWhitespace().print(line));
+      } catch (InvalidProtocolBufferException e) {
+        throw new IllegalStateException("cannot print a line of the trace", e);
+      }
+      return;
+    }
+    if (line.getConversation() == 0) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              ConsoleText.printable(
+                  line.getText() + "; waiting for mail to " + site + ", Ctrl-C ends the trace"));
+      return;
+    }
+    if (line.getConversation() > last) {
+      last = line.getConversation();
+      out.println(
+          ConsoleText.printable(
+              "#%d node %s, %s%s"
+                  .formatted(
+                      last,
+                      line.getNode(),
+                      line.getHost(),
+                      line.getSource().isEmpty() ? "" : ", from " + line.getSource())));
+    }
+    String mark =
+        switch (line.getDirection()) {
+          case "sent" -> ">";
+          case "received" -> "<";
+          default -> "*";
+        };
+    out.println(
+        ConsoleText.printable(
+            (conversations > 1 ? "#" + line.getConversation() + " " : "")
+                + TIME.format(Instant.ofEpochMilli(line.getTimeMillis()))
+                + " "
+                + mark
+                + " "
+                + line.getText()));
+  }
+}

@@ -1,0 +1,200 @@
+package io.mailraft.ops.diagnose;
+
+import io.mailraft.api.admin.FindDeliveriesRequest;
+import io.mailraft.api.admin.FindDeliveriesResponse;
+import io.mailraft.api.admin.FoundDelivery;
+import io.mailraft.api.admin.WaitReason;
+import io.mailraft.api.admin.WaitingDelivery;
+import io.mailraft.api.admin.WhyRequest;
+import io.mailraft.api.admin.WhyResponse;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Shows what the deliveries of a message wait for. */
+@Command(
+    name = "why",
+    description = {
+      "Shows what each delivery of a message waits for: its next retry, a throttle, a connection, a"
+          + " suspended or unserved zone, a blocklisted source, or its release. For an attempt in"
+          + " progress it shows the node and the SMTP command.",
+      "For a mail address, lists the newest messages to it, with their ids, states and last replies.",
+      "Exit status: 0; 1 if there is no such message, 2 if the id is invalid, 3 if the node cannot"
+          + " be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+public final class WhyCommand implements Callable<Integer> {
+  private static final int FOUND_MAX = 20;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "ID|ADDRESS",
+      description = "The message's id, 18 hex digits, or the address of a recipient.")
+  private String id = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "SEQ",
+      arity = "0..1",
+      defaultValue = "0",
+      description = "Number of one delivery (default: all deliveries of the message).")
+  private int seq;
+
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() throws AdminException {
+    if (seq < 0) {
+      throw new ParameterException(
+          spec.commandLine(), "the number of a delivery must be positive: " + seq);
+    }
+    if (id.indexOf('@') >= 0) {
+      return find();
+    }
+    WhyResponse response;
+    try (AdminClient client = options.client()) {
+      response =
+          client.why(WhyRequest.newBuilder().setId(id).setSeq(seq).build(), options.timeout());
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (options.json()) {
+      out.println(ConsoleText.json(response));
+    } else {
+      print(response, out);
+    }
+    return 0;
+  }
+
+  /** Lists the messages to an address. */
+  private int find() throws AdminException {
+    if (seq > 0) {
+      throw new ParameterException(spec.commandLine(), "SEQ needs the id of a message");
+    }
+    FindDeliveriesResponse response;
+    try (AdminClient client = options.client()) {
+      response =
+          client.findDeliveries(
+              FindDeliveriesRequest.newBuilder().setRecipient(id).setLimit(FOUND_MAX).build(),
+              options.timeout());
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (options.json()) {
+      out.println(ConsoleText.json(response));
+    } else if (response.getDeliveriesCount() > 0) {
+      ConsoleText.Table table =
+          new ConsoleText.Table("ID", "ACCEPTED", "FROM", "SUBJECT", "STATE", "LAST REPLY");
+      for (FoundDelivery delivery : response.getDeliveriesList()) {
+        table.row(
+            delivery.getId(),
+            ConsoleText.time(delivery.getAcceptedMillis()),
+            "<" + delivery.getSender() + ">",
+            delivery.getSubject(),
+            delivery.getState(),
+            delivery.getReply());
+      }
+      table.print(out);
+      if (response.getMore()) {
+        out.println("There are older messages.");
+      }
+    }
+    if (response.getDeliveriesCount() == 0) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              ConsoleText.printable("no message to " + id + " found, or its record has expired"));
+      return ExitStatus.FAILED;
+    }
+    return 0;
+  }
+
+  private static void print(WhyResponse why, PrintWriter out) {
+    if (why.getAcceptedMillis() > 0) {
+      out.println(
+          ConsoleText.printable(
+              why.getId()
+                  + " from <"
+                  + why.getSender()
+                  + ">, accepted "
+                  + ConsoleText.time(why.getAcceptedMillis())
+                  + ", "
+                  + duration(why.getNowMillis() - why.getAcceptedMillis())
+                  + " ago"));
+    } else {
+      out.println(ConsoleText.printable(why.getId() + ": all deliveries have ended"));
+    }
+    if (!why.getSubject().isEmpty()) {
+      out.println(ConsoleText.printable("subject: " + why.getSubject()));
+    }
+    for (WaitingDelivery delivery : why.getDeliveriesList()) {
+      out.println();
+      out.println(
+          ConsoleText.printable(
+              delivery.getSeq()
+                  + " <"
+                  + delivery.getRecipient()
+                  + "> zone "
+                  + delivery.getZone()
+                  + ": "
+                  + delivery.getState()
+                  + (delivery.getAttempts() > 0 ? ", " + attempts(delivery.getAttempts()) : "")));
+      for (WaitReason reason : delivery.getReasonsList()) {
+        out.println(
+            ConsoleText.printable(
+                "  "
+                    + (reason.getNode().isEmpty() ? "" : reason.getNode() + ": ")
+                    + reason.getPhase()
+                    + (reason.getDetail().isEmpty() ? "" : ": " + reason.getDetail())
+                    + (delivery.getNextMillis() > 0 && reason.getPhase().equals("retry time")
+                        ? ", in " + duration(delivery.getNextMillis() - why.getNowMillis())
+                        : "")
+                    + (reason.getForMillis() > 0
+                        ? ", for " + duration(reason.getForMillis())
+                        : "")));
+      }
+      if (!delivery.getReply().isEmpty()) {
+        out.println(ConsoleText.printable("  last reply: " + delivery.getReply()));
+      }
+      if (!delivery.getCategory().isEmpty()) {
+        out.println(ConsoleText.printable("  category: " + delivery.getCategory()));
+      }
+      if (!delivery.getTls().isEmpty()) {
+        out.println(ConsoleText.printable("  last TLS: " + delivery.getTls()));
+      }
+      if (!delivery.getSignature().isEmpty()) {
+        out.println(ConsoleText.printable("  last DKIM signature: " + delivery.getSignature()));
+      }
+    }
+    if (why.getMore()) {
+      out.println();
+      out.println("There are more deliveries. To see one of them, add its number to the command.");
+    }
+  }
+
+  private static String attempts(int number) {
+    return number == 1 ? "1 attempt" : number + " attempts";
+  }
+
+  private static String duration(long millis) {
+    Duration time = Duration.ofMillis(Math.max(0, millis));
+    if (time.toHours() > 0) {
+      return time.toHours() + " h " + time.toMinutesPart() + " min";
+    }
+    return time.toMinutes() > 0
+        ? time.toMinutes() + " min " + time.toSecondsPart() + " s"
+        : "%d.%d s".formatted(time.toSeconds(), time.toMillisPart() / 100);
+  }
+}

@@ -1,0 +1,168 @@
+package io.mailraft.ops.document;
+
+import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ServerOptions;
+import java.io.PrintWriter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** Options of the commands that replace the cluster document, and their execution. */
+final class DocumentChangeOptions {
+  private static final String ALL = "*";
+
+  @Option(
+      names = "--dry-run",
+      description = "Validate the document and show the difference without applying it.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--confirm",
+      paramLabel = "TIME",
+      description = {
+        "Return to the previous version after this time, like 10m, unless \"mailraft config"
+            + " confirm\" follows."
+      })
+  private String confirm = "";
+
+  @Option(
+      names = "--force",
+      description = {
+        "Apply the document even if it removes more than half of the zones, or if no live node can"
+            + " serve one of its zones."
+      })
+  private boolean force;
+
+  @Option(
+      names = "--reroute-to",
+      paramLabel = "[OLD=]ZONE",
+      description = {
+        "Zone that gets the mail of removed zones; with OLD, the mail of that zone only. May be"
+            + " repeated."
+      })
+  private List<String> reroutes = List.of();
+
+  @Option(names = "--comment", paramLabel = "TEXT", description = "Reason, stored in the history.")
+  private Optional<String> comment = Optional.empty();
+
+  @Option(
+      names = "--author",
+      paramLabel = "NAME",
+      description = "Author, stored in the history (default: USER@HOST).")
+  private Optional<String> author = Optional.empty();
+
+  @Mixin private ServerOptions server = new ServerOptions();
+
+  ServerOptions server() {
+    return server;
+  }
+
+  /**
+   * Sends a document to a node and prints the result.
+   *
+   * @param request the document; options are added here
+   * @return the exit status
+   */
+  int apply(
+      AdminClient client,
+      ApplyDocumentRequest.Builder request,
+      String defaultComment,
+      CommandSpec command)
+      throws AdminException {
+    ApplyDocumentResponse response =
+        client.applyDocument(
+            request
+                .setDryRun(dryRun)
+                .setForce(force)
+                .setConfirm(confirm)
+                .putAllReroutes(orders(command))
+                .setComment(comment.orElse(defaultComment))
+                .setAuthor(author.orElseGet(CurrentUser::name))
+                .build(),
+            server.timeout());
+    PrintWriter out = command.commandLine().getOut();
+    if (server.json()) {
+      out.println(ConsoleText.json(response));
+    } else {
+      print(response, out);
+    }
+    return 0;
+  }
+
+  /** Checks the number of a version. */
+  static long version(long number, CommandSpec command) {
+    if (number < 1) {
+      throw new ParameterException(command.commandLine(), "versions start at 1: " + number);
+    }
+    return number;
+  }
+
+  private static void print(ApplyDocumentResponse response, PrintWriter out) {
+    if (!response.getDiff().isEmpty()) {
+      out.println(ConsoleText.printableLines(response.getDiff()));
+      out.println();
+    }
+    response
+        .getReroutesMap()
+        .forEach(
+            (removed, zone) ->
+                out.println(
+                    ConsoleText.printable(
+                        "Mail of removed zone " + removed + " moves to " + zone)));
+    response
+        .getWarningsList()
+        .forEach(warning -> out.println(ConsoleText.printable("warning: " + warning)));
+    if (!response.getChanged()) {
+      out.println("No change: the document equals version " + response.getVersion());
+    } else if (response.getDryRun()) {
+      out.println("Dry run: this would become version " + response.getVersion());
+    } else {
+      out.println(
+          "Version "
+              + response.getVersion()
+              + " applied; it replaces version "
+              + response.getPreviousVersion());
+    }
+    if (response.getConfirmUntilMillis() > 0) {
+      out.println(
+          "Version "
+              + response.getPreviousVersion()
+              + " returns at "
+              + ConsoleText.time(response.getConfirmUntilMillis())
+              + " unless you run: mailraft config confirm");
+    }
+  }
+
+  private Map<String, String> orders(CommandSpec command) {
+    Map<String, String> orders = new LinkedHashMap<>();
+    for (String order : reroutes) {
+      int equals = order.indexOf('=');
+      String old = equals < 0 ? ALL : order.substring(0, equals);
+      String zone = order.substring(equals + 1);
+      if (old.isEmpty() || zone.isEmpty()) {
+        throw new ParameterException(
+            command.commandLine(),
+            "'"
+                + ConsoleText.printable(order)
+                + "' is not ZONE or OLD=ZONE, like bulk or news=bulk");
+      }
+      if (orders.put(old, zone) != null) {
+        throw new ParameterException(
+            command.commandLine(),
+            "--reroute-to is given twice for "
+                + (old.equals(ALL) ? "all removed zones" : "zone " + ConsoleText.printable(old)));
+      }
+    }
+    return orders;
+  }
+}

@@ -1,0 +1,124 @@
+package io.mailraft.ops.message;
+
+import io.mailraft.api.admin.Event;
+import io.mailraft.api.admin.ListDeliveriesRequest;
+import io.mailraft.api.admin.ListDeliveriesResponse;
+import io.mailraft.api.admin.ReadEventsRequest;
+import io.mailraft.api.admin.SelectedDelivery;
+import io.mailraft.api.admin.Selection;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ServerOptions;
+import io.mailraft.ops.command.VersionProvider;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Shows a message, its deliveries and its timeline. */
+@Command(
+    name = "show",
+    description = {
+      "Shows a message, the states of its deliveries, and its timeline. \"mailraft why\" shows what"
+          + " a delivery waits for.",
+      "Exit status: 0; 1 if there is no such message, 2 if the id is invalid, 3 if the node cannot"
+          + " be reached."
+    },
+    mixinStandardHelpOptions = true,
+    versionProvider = VersionProvider.class)
+final class MessageShowCommand implements Callable<Integer> {
+  private static final List<String> ALL_STATES =
+      List.of(
+          "queued", "claimed", "deferred", "held", "delivered", "bounced", "expired", "cancelled");
+
+  /** Maximum number of deliveries. */
+  private static final int SHOWN_MAX = 1_000;
+
+  @Parameters(paramLabel = "ID", description = "The message's id, 18 hex digits.")
+  private String id = "";
+
+  @Mixin private ServerOptions options = new ServerOptions();
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public Integer call() throws AdminException, IOException {
+    ListDeliveriesResponse deliveries;
+    List<Event> events = new ArrayList<>();
+    try (AdminClient client = options.client()) {
+      client.events(ReadEventsRequest.newBuilder().setMessage(id).build(), events::add);
+      deliveries =
+          client.queue(
+              options.timeout(),
+              queue ->
+                  queue.listDeliveries(
+                      ListDeliveriesRequest.newBuilder()
+                          .setSelection(
+                              Selection.newBuilder().addMessages(id).addAllStates(ALL_STATES))
+                          .setLimit(SHOWN_MAX)
+                          .build()));
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (options.json()) {
+      out.println(json(deliveries, events));
+    } else {
+      print(deliveries, events, out);
+    }
+    return 0;
+  }
+
+  private static String json(ListDeliveriesResponse deliveries, List<Event> events) {
+    List<String> rows = new ArrayList<>();
+    for (SelectedDelivery delivery : deliveries.getDeliveriesList()) {
+      rows.add(ConsoleText.json(delivery));
+    }
+    return "{\"deliveries\": [%s],\n\"events\": [%s]}"
+        .formatted(
+            String.join(",\n", rows),
+            events.stream().map(Event::getJson).collect(Collectors.joining(",\n")));
+  }
+
+  private void print(ListDeliveriesResponse deliveries, List<Event> events, PrintWriter out) {
+    if (deliveries.getDeliveriesCount() > 0) {
+      SelectedDelivery first = deliveries.getDeliveries(0);
+      out.println(
+          ConsoleText.printable(
+              "%s from <%s>, accepted %s"
+                  .formatted(id, first.getSender(), ConsoleText.time(first.getAcceptedMillis()))));
+      print(out, "subject", first.getSubject());
+      print(out, "account", first.getAccount());
+      print(out, "tags", String.join(", ", first.getTagsList()));
+      out.println();
+      ConsoleText.Table table =
+          new ConsoleText.Table("SEQ", "RECIPIENT", "ZONE", "STATE", "TRIES", "LAST REPLY");
+      for (SelectedDelivery delivery : deliveries.getDeliveriesList()) {
+        table.row(
+            delivery.getSeq(),
+            delivery.getRecipient(),
+            delivery.getZone(),
+            delivery.getState(),
+            delivery.getAttempts(),
+            delivery.getReply());
+      }
+      table.print(out);
+      if (!deliveries.getNext().isEmpty()) {
+        out.println("There are more deliveries.");
+      }
+      out.println();
+    }
+    events.forEach(event -> out.println(EventsCommand.line(event)));
+  }
+
+  private static void print(PrintWriter out, String name, String value) {
+    if (!value.isEmpty()) {
+      out.println(ConsoleText.printable(name + ": " + value));
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.mailraft.ops.message;
+
+import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.ServerOptions;
+import java.util.Optional;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Common options of the commands that change deliveries or zones. */
+public final class OrderOptions {
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description = "Required: reason, stored with the order and shown by \"why\" and \"status\".")
+  private Optional<String> reason = Optional.empty();
+
+  @Option(
+      names = "--author",
+      paramLabel = "NAME",
+      description = "Author, stored with the order (default: USER@HOST).")
+  private Optional<String> author = Optional.empty();
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec command = CommandSpec.create();
+
+  @Mixin private ServerOptions server = new ServerOptions();
+
+  /**
+   * Returns the reason.
+   *
+   * @throws ParameterException if there is none
+   */
+  public String reason() {
+    return reason.orElseThrow(
+        () ->
+            new ParameterException(
+                command.commandLine(), "Missing required option: '--reason=TEXT'"));
+  }
+
+  /** Returns the reason, or another text if nothing will be changed. */
+  String reason(boolean dryRun) {
+    return dryRun ? reason.orElse("dry run") : reason();
+  }
+
+  public String author() {
+    return author.orElseGet(CurrentUser::name);
+  }
+
+  public ServerOptions server() {
+    return server;
+  }
+}

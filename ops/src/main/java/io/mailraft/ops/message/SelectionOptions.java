@@ -1,0 +1,105 @@
+package io.mailraft.ops.message;
+
+import io.mailraft.api.admin.Selection;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/**
+ * Common filters of the commands that concern several deliveries. A delivery must match every
+ * option. If an option is repeated, one of its values must match.
+ */
+final class SelectionOptions {
+  @Option(names = "--zone", paramLabel = "ZONE", description = "Sending zone.")
+  private List<String> zones = List.of();
+
+  @Option(names = "--domain", paramLabel = "DOMAIN", description = "Recipient domain.")
+  private List<String> domains = List.of();
+
+  @Option(
+      names = "--site",
+      paramLabel = "HOST",
+      description = "MX host of the last attempt; *.example.com stands for all below.")
+  private List<String> sites = List.of();
+
+  @Option(
+      names = "--source",
+      paramLabel = "ADDRESS",
+      description = "Source of the last attempt: a local address, or a node that a pool names.")
+  private List<String> sources = List.of();
+
+  @Option(names = "--account", paramLabel = "NAME", description = "Account that sent the message.")
+  private List<String> accounts = List.of();
+
+  @Option(
+      names = "--sender",
+      paramLabel = "ADDRESS",
+      description = "Envelope sender, or @ and a domain; <> for notifications.")
+  private List<String> senders = List.of();
+
+  @Option(
+      names = "--recipient",
+      paramLabel = "ADDRESS",
+      description = "Recipient, or @ and a domain.")
+  private List<String> recipients = List.of();
+
+  @Option(names = "--tag", paramLabel = "TAG", description = "Tag of the message.")
+  private List<String> tags = List.of();
+
+  @Option(
+      names = "--subject",
+      paramLabel = "WORDS",
+      description = "Words that all occur in the subject.")
+  private String subject = "";
+
+  @Option(
+      names = "--state",
+      paramLabel = "STATE",
+      split = ",",
+      description =
+          "queued, claimed, deferred or held; for lists also delivered, bounced, expired or"
+              + " cancelled.")
+  private List<String> states = List.of();
+
+  @Option(
+      names = "--category",
+      paramLabel = "CATEGORY",
+      split = ",",
+      description = "Category of the last refusal, like rate_limited.")
+  private List<String> categories = List.of();
+
+  @Option(
+      names = "--older-than",
+      paramLabel = "TIME",
+      description = "Accepted longer ago than this, like 2h.")
+  private String olderThan = "";
+
+  @Option(
+      names = "--newer-than",
+      paramLabel = "TIME",
+      description = "Accepted within this time, like 10m.")
+  private String newerThan = "";
+
+  /** Returns the selection for a request. The node checks the values. */
+  Selection selection() {
+    return Selection.newBuilder()
+        .addAllZones(zones)
+        .addAllDomains(domains)
+        .addAllSites(sites)
+        .addAllSources(sources)
+        .addAllAccounts(accounts)
+        .addAllSenders(senders)
+        .addAllRecipients(recipients)
+        .addAllTags(tags)
+        .setSubject(subject)
+        .addAllStates(states)
+        .addAllCategories(categories)
+        .setOlderThan(olderThan)
+        .setNewerThan(newerThan)
+        .build();
+  }
+
+  /** Returns whether no filter is set. */
+  boolean isEmpty() {
+    return selection().equals(Selection.getDefaultInstance());
+  }
+}

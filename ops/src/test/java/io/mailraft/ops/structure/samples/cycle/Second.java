@@ -1,8 +1,0 @@
-package io.mailraft.ops.structure.samples.cycle;
-
-/** Sample of a class cycle. */
-final class Second {
-  First other() {
-    return new First();
-  }
-}

@@ -1,4 +1,0 @@
-package io.mailraft.ops.structure.samples.ops;
-
-/** Sample of an imported class. */
-public record Console(String name) {}

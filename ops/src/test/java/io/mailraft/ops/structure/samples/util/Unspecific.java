@@ -1,4 +1,0 @@
-package io.mailraft.ops.structure.samples.util;
-
-/** Sample of a package with an unspecific name. */
-record Unspecific(int number) {}

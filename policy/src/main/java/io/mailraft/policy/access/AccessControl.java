@@ -1,0 +1,123 @@
+package io.mailraft.policy.access;
+
+import io.mailraft.config.node.AccessConfig;
+import io.mailraft.config.node.ListenerCertificate;
+import io.mailraft.policy.hook.MessageHook;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.security.account.AccountStore;
+import io.mailraft.security.account.ClusterAccounts;
+import io.mailraft.security.auth.Authenticator;
+import io.mailraft.security.auth.FileWatcher;
+import io.mailraft.security.auth.PluginLogins;
+import io.mailraft.security.auth.TlsIdentity;
+import io.mailraft.security.secrets.StoredSecrets;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Authenticator, message hook and TLS certificates of a node. Its listeners share them. */
+public final class AccessControl implements AutoCloseable {
+  private final FileWatcher watcher = new FileWatcher();
+  private final ClusterAccounts cluster;
+  private final AccountStore accounts;
+  private final Authenticator authenticator;
+  private final Optional<MessageHook> hook;
+  private final Map<ListenerCertificate, TlsIdentity> identities = new HashMap<>();
+
+  /**
+   * Reads the users file, if there is one.
+   *
+   * @param dkimKeys storage of the DKIM keys that the message hook returns
+   * @param entries returns the store with the accounts of the cluster
+   * @param plugins logins that hooks of the cluster document check
+   * @throws IOException if the file is invalid or unreadable; the message names file and line
+   */
+  public AccessControl(
+      AccessConfig config,
+      MessageHook.KeyStorage dkimKeys,
+      Supplier<KeyValueStore> entries,
+      PluginLogins plugins,
+      StoredSecrets secrets,
+      InstantSource clock)
+      throws IOException {
+    this.cluster = new ClusterAccounts(entries);
+    this.accounts = new AccountStore(entries, cluster, () -> authenticator().accounts(), clock);
+    try {
+      authenticator =
+          new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
+    } catch (IOException | RuntimeException e) {
+      watcher.close();
+      throw e;
+    }
+    hook = config.config().map(url -> new MessageHook(url, secrets, dkimKeys));
+  }
+
+  /** Starts to use the accounts of the cluster. The queue must have been started. */
+  public void start() {
+    cluster.start();
+    authenticator.start();
+  }
+
+  /** Returns the store of the cluster's accounts. */
+  public AccountStore accounts() {
+    return accounts;
+  }
+
+  /** Returns whether there are accounts, in the cluster, in the users file or behind the hook. */
+  public boolean hasAccounts() {
+    return authenticator.hasAccounts();
+  }
+
+  /** Returns the object that checks credentials. */
+  public Authenticator authenticator() {
+    return authenticator;
+  }
+
+  /**
+   * Returns the security settings of a listener.
+   *
+   * @param files certificate and key of the listener, if it has any
+   * @throws IOException if these files cannot be used
+   */
+  public ListenerSecurity security(Optional<ListenerCertificate> files) throws IOException {
+    return new ListenerSecurity(Optional.of(authenticator), identity(files), hook);
+  }
+
+  /**
+   * Returns whether the X-Sending-Zone header of the account's messages is used to choose their
+   * zone.
+   */
+  public boolean trustsRouting(String account) {
+    return authenticator.trustsRouting(account);
+  }
+
+  /** Returns the hook that decides about each message ({@code access.config}). */
+  public Optional<MessageHook> hook() {
+    return hook;
+  }
+
+  /** Returns the certificate of a listener. Listeners with the same files share one object. */
+  private synchronized Optional<TlsIdentity> identity(Optional<ListenerCertificate> files)
+      throws IOException {
+    if (files.isEmpty()) {
+      return Optional.empty();
+    }
+    TlsIdentity identity = identities.get(files.get());
+    if (identity == null) {
+      identity = new TlsIdentity(files.get(), watcher);
+      identities.put(files.get(), identity);
+    }
+    return Optional.of(identity);
+  }
+
+  @Override
+  public void close() {
+    watcher.close();
+    authenticator.close();
+    cluster.close();
+    hook.ifPresent(MessageHook::close);
+  }
+}

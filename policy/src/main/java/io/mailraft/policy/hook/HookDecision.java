@@ -1,0 +1,134 @@
+package io.mailraft.policy.hook;
+
+import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.log.Envelope;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.mail.header.SendingZoneHeader;
+import io.mailraft.plugin.Decision;
+import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.router.RoutingHeaders;
+import io.mailraft.router.RoutingInput;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What hooks have decided about an accepted message, or about one of its recipients.
+ *
+ * @param sender reverse path that replaces the client's
+ * @param defer delay before the first attempt
+ * @param zone sending zone, with the effect of a trusted X-Sending-Zone header
+ * @param dkim keys for the DKIM signature
+ * @param hold reason for which the mail is held until an operator releases it
+ * @param discard reason for which the mail is not delivered
+ */
+public record HookDecision(
+    Optional<String> sender,
+    Optional<Duration> defer,
+    Optional<String> zone,
+    Optional<DkimOrder> dkim,
+    Optional<String> hold,
+    Optional<String> discard) {
+  private static final Logger LOG = LoggerFactory.getLogger(HookDecision.class);
+
+  private static final Logger MESSAGES = LoggerFactory.getLogger(LogConfig.MESSAGES);
+
+  /** Limit of a reason, which is stored with each recipient. */
+  private static final int REASON_CHARS_MAX = 300;
+
+  /** No changes. */
+  public static final HookDecision NONE =
+      new HookDecision(
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
+
+  /**
+   * Checks that the new sender is valid for the message, and returns this decision.
+   *
+   * @param smtpUtf8 whether the message may have non-ASCII addresses
+   * @throws HookException if the new sender needs SMTPUTF8 and the message does not allow it
+   */
+  public HookDecision checked(boolean smtpUtf8) throws HookException {
+    if (!smtpUtf8 && sender.filter(text -> text.chars().anyMatch(c -> c > '~')).isPresent()) {
+      LOG.warn(
+          "message refused: access.config returned a sender that needs SMTPUTF8, but the client did"
+              + " not declare it");
+      throw HookException.unavailable();
+    }
+    return this;
+  }
+
+  /** Returns this decision with other DKIM keys. */
+  HookDecision withDkim(DkimOrder keys) {
+    return new HookDecision(sender, defer, zone, Optional.of(keys), hold, discard);
+  }
+
+  /** Returns this decision with a later one, which overrides parts of the same kind. */
+  public HookDecision with(HookDecision later) {
+    return new HookDecision(
+        later.sender.or(() -> sender),
+        later.defer.or(() -> defer),
+        later.zone.or(() -> zone),
+        later.dkim.or(() -> dkim),
+        later.hold.or(() -> hold),
+        later.discard.or(() -> discard));
+  }
+
+  /**
+   * Returns this decision with a later one of a plugin, which overrides parts of the same kind.
+   *
+   * @param hook name of the hook
+   * @throws HookException if the later decision is a refusal
+   */
+  HookDecision with(Decision later, String hook) throws HookException {
+    return switch (later) {
+      case Decision.Continue _ -> this;
+      case Decision.Refuse refusal -> {
+        MESSAGES
+            .atInfo()
+            .addKeyValue("hook", hook)
+            .addKeyValue("code", refusal.code())
+            .addKeyValue("text", refusal.text())
+            .log("hook refuses mail");
+        throw HookException.refused(refusal.code(), refusal.enhancedCode(), refusal.text());
+      }
+      case Decision.Defer(Duration delay) ->
+          new HookDecision(sender, Optional.of(delay), zone, dkim, hold, discard);
+      case Decision.ChangeZone(String name) ->
+          new HookDecision(sender, defer, Optional.of(name), dkim, hold, discard);
+      case Decision.Hold(String reason) ->
+          new HookDecision(sender, defer, zone, dkim, Optional.of(reason(hook, reason)), discard);
+      case Decision.Discard(String reason) ->
+          new HookDecision(sender, defer, zone, dkim, hold, Optional.of(reason(hook, reason)));
+    };
+  }
+
+  private static String reason(String hook, String reason) {
+    return StoredTexts.shortened("hook " + hook + ": " + reason, REASON_CHARS_MAX);
+  }
+
+  /** Returns the input of the router, with the zone of the hook if there is one. */
+  public RoutingInput submission(
+      RoutingHeaders headers, String from, InetAddress origin, boolean trustRouting) {
+    return zone.isPresent()
+        ? new RoutingInput(
+            new SendingZoneHeader(headers, zone.get()), from, Optional.of(origin), true)
+        : new RoutingInput(headers, from, Optional.of(origin), trustRouting);
+  }
+
+  /** Writes delay and DKIM keys to an envelope. Its time of acceptance must be set before. */
+  public void writeTo(Envelope.Builder envelope) {
+    defer.ifPresent(
+        delay ->
+            envelope.setSendAtMillis(
+                Math.max(
+                    envelope.getSendAtMillis(), envelope.getAcceptedMillis() + delay.toMillis())));
+    dkim.ifPresent(envelope::setDkim);
+  }
+}

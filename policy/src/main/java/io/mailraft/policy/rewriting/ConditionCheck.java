@@ -1,0 +1,86 @@
+package io.mailraft.policy.rewriting;
+
+import com.google.common.base.Suppliers;
+import io.mailraft.config.rewriting.RuleCondition;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.DomainPattern;
+import io.mailraft.mail.header.FromDomain;
+import io.mailraft.plugin.Message;
+import io.mailraft.router.EmailAddresses;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Check of the conditions of rules for one message. */
+final class ConditionCheck {
+  private final Message message;
+
+  // Read at most once for all conditions, because Unicode domains and long fields are expensive.
+  private final Supplier<Optional<String>> senderDomain;
+  private final Supplier<Set<String>> recipientDomains;
+
+  /** Zones of the recipients; empty before a condition needs them. */
+  private Optional<Set<String>> zones = Optional.empty();
+
+  /**
+   * @param recipients addresses that conditions on recipient domains concern
+   */
+  ConditionCheck(Message message, List<String> recipients) {
+    this.message = message;
+    this.senderDomain = Suppliers.memoize(() -> senderDomain(message));
+    this.recipientDomains =
+        Suppliers.memoize(
+            () ->
+                recipients.stream()
+                    .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
+                    .collect(Collectors.toSet()));
+  }
+
+  /** Creates a check that concerns all recipients. */
+  ConditionCheck(Message message) {
+    this(message, message.recipients());
+  }
+
+  boolean matches(RuleCondition condition) {
+    return (condition.senderDomains().isEmpty()
+            || senderDomain
+                .get()
+                .filter(domain -> matches(condition.senderDomains(), domain))
+                .isPresent())
+        && (condition.recipientDomains().isEmpty()
+            || recipientDomains.get().stream()
+                .anyMatch(domain -> matches(condition.recipientDomains(), domain)))
+        && (condition.zones().isEmpty() || !Collections.disjoint(zones(), condition.zones()));
+  }
+
+  private static boolean matches(List<DomainPattern> patterns, String domain) {
+    return patterns.stream().anyMatch(pattern -> pattern.matches(domain));
+  }
+
+  private Set<String> zones() {
+    Set<String> found = zones.orElseGet(message::zones);
+    zones = Optional.of(found);
+    return found;
+  }
+
+  /**
+   * Returns the domain of the From field, or of the envelope sender if there is none, as in the
+   * routing of messages.
+   */
+  static Optional<String> senderDomain(Message message) {
+    return message.headers().values("From").stream()
+        .findFirst()
+        .flatMap(FromDomain::of)
+        .or(() -> EmailAddresses.domainOf(message.sender()));
+  }
+
+  /** Returns the recipients that are not in a list. The case of ASCII letters is ignored. */
+  static List<String> without(List<String> recipients, Set<String> lowerCase) {
+    return recipients.stream()
+        .filter(recipient -> !lowerCase.contains(AsciiCase.lower(recipient)))
+        .toList();
+  }
+}

@@ -1,0 +1,105 @@
+package io.mailraft.policy.rewriting;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.config.feedback.NotificationSettings;
+import io.mailraft.queue.grants.QuotaReservation;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.RequestKey;
+import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.queue.submit.Upload;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Destination of one message that shows what would be queued. Nothing is stored, and no quota is
+ * charged.
+ */
+public final class RewrittenMessage implements MessageSubmission, Upload {
+  private final ByteArrayOutputStream content = new ByteArrayOutputStream();
+  private Envelope envelope = Envelope.getDefaultInstance();
+  private List<Recipient> recipients = List.of();
+
+  /** Returns the envelope sender. */
+  public String sender() {
+    return envelope.getSender();
+  }
+
+  /** Returns the recipients with their zones. */
+  public List<Recipient> recipients() {
+    return recipients;
+  }
+
+  /** Returns header section and body. */
+  public byte[] content() {
+    return content.toByteArray();
+  }
+
+  @Override
+  public Upload begin() {
+    return this;
+  }
+
+  @Override
+  public Upload begin(RequestKey key) {
+    return this;
+  }
+
+  @Override
+  public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
+    return Optional.empty();
+  }
+
+  @Override
+  public List<NotificationSettings.Reason> notificationReasons() {
+    return List.of();
+  }
+
+  @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
+
+  @Override
+  public void checkAccount(String account) {}
+
+  @Override
+  public QuotaReservation charge(String account, Set<String> senderDomains, int count) {
+    return QuotaReservation.NONE;
+  }
+
+  @Override
+  public MessageId id() {
+    return MessageId.CLUSTER;
+  }
+
+  @Override
+  public void write(ByteBuffer bytes) {
+    byte[] copy = new byte[bytes.remaining()];
+    bytes.get(copy);
+    content.writeBytes(copy);
+  }
+
+  @Override
+  public long bytes() {
+    return content.size();
+  }
+
+  @Override
+  public Optional<MessageId> findOriginal() {
+    return Optional.empty();
+  }
+
+  @Override
+  public MessageId commit(Envelope accepted, List<Recipient> accepting) {
+    envelope = accepted;
+    recipients = List.copyOf(accepting);
+    return id();
+  }
+
+  @Override
+  public void close() {}
+}

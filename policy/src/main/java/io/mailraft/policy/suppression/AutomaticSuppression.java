@@ -1,0 +1,209 @@
+package io.mailraft.policy.suppression;
+
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.Outcome;
+import io.mailraft.delivery.OutcomeSink;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds unknown recipients and complaints to the suppression list, if the cluster document says so.
+ * On the leader of the control group, also removes entries that have ended.
+ *
+ * <p>Entries for bounces are written in the background after the outcome. If this node fails in
+ * between, the entry is missing, and the next bounce of the address adds it.
+ */
+public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AutomaticSuppression.class);
+  private static final int WAITING_MAX = 10_000;
+  private static final int BATCH = 1_000;
+  private static final long INTERVAL_MILLIS = 1_000;
+
+  /** Ended entries have no effect, so a page of them is removed only now and then. */
+  private static final int CLEANUP_ROUNDS = 10;
+
+  private final SuppressionList list;
+  private final OutcomeSink outcomes;
+  private final Supplier<SuppressionSettings> settings;
+  private final Supplier<KeyValueStore> entries;
+  private final InstantSource clock;
+  private final BlockingQueue<Suppression> waiting = new ArrayBlockingQueue<>(WAITING_MAX);
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("automatic-suppression").factory());
+
+  /** Position up to which ended entries were removed in this round. */
+  private String checkedTo = "";
+
+  private long rounds;
+
+  /**
+   * @param outcomes receives all outcomes
+   * @param settings current settings
+   */
+  public AutomaticSuppression(
+      SuppressionList list,
+      OutcomeSink outcomes,
+      Supplier<SuppressionSettings> settings,
+      Supplier<KeyValueStore> entries,
+      InstantSource clock) {
+    this.list = list;
+    this.outcomes = outcomes;
+    this.settings = settings;
+    this.entries = entries;
+    this.clock = clock;
+  }
+
+  /** Starts the background task. The node must have joined its cluster. */
+  public void start() {
+    var _ =
+        thread.scheduleWithFixedDelay(
+            this::run, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public void report(Outcome outcome) {
+    outcomes.report(outcome);
+    note(outcome);
+  }
+
+  @Override
+  public void report(Outcome outcome, Duration took) {
+    outcomes.report(outcome, took);
+    note(outcome);
+  }
+
+  @Override
+  public CompletableFuture<Void> written() {
+    return outcomes.written();
+  }
+
+  private void note(Outcome outcome) {
+    if (!(outcome instanceof Outcome.Bounced bounced) || !bounced.addressUnknown()) {
+      return;
+    }
+    Claim claim = bounced.claim();
+    // Some hosts refuse bounces to valid addresses, and strangers choose where reports go.
+    if (claim.message().sender().isEmpty()) {
+      return;
+    }
+    Optional<Suppression> entry =
+        unknownRecipient(claim.recipient(), claim.message().account(), claim.messageId());
+    if (entry.isPresent() && !waiting.offer(entry.get())) {
+      LOG.warn(
+          "recipient not added to the suppression list, too many wait id={}", claim.messageId());
+    }
+  }
+
+  /**
+   * Returns the entry for a recipient that does not exist; empty if there must be none.
+   *
+   * @param account account of the message; empty if none
+   * @param message id of the message that was returned
+   */
+  public Optional<Suppression> unknownRecipient(String recipient, String account, String message) {
+    // The host has refused this spelling. The entry would stop mail to the usual one.
+    if (DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1))) {
+      return Optional.empty();
+    }
+    return settings
+        .get()
+        .unknownRecipients()
+        .map(
+            time -> entry(recipient, account, ReplyCategory.RECIPIENT_UNKNOWN.id(), message, time));
+  }
+
+  /** Returns the entry for a recipient that complained; empty if there must be none. */
+  public Optional<Suppression> complaint(String recipient, String account, String message) {
+    return settings
+        .get()
+        .complaints()
+        .map(time -> entry(recipient, account, "complaint", message, time));
+  }
+
+  private Suppression entry(
+      String recipient, String account, String reason, String message, Duration time) {
+    long now = clock.millis();
+    return Suppression.newBuilder()
+        .setAddress(recipient)
+        .setAccount(account)
+        .setReason(reason)
+        .setSource("message " + message)
+        .setSinceMillis(now)
+        .setUntilMillis(now + time.toMillis())
+        .build();
+  }
+
+  /**
+   * Adds entries, except for addresses that have one already.
+   *
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void add(List<Suppression> added) throws QueueException {
+    long now = clock.millis();
+    List<Suppression> missing =
+        added.stream()
+            .filter(
+                entry ->
+                    list.find(entry.getAccount(), entry.getAddress())
+                        .filter(present -> !present.hasEnded(now))
+                        .isEmpty())
+            .toList();
+    Map<Integer, String> problems = list.add(missing).problems();
+    if (!problems.isEmpty()) {
+      int first = Collections.min(problems.keySet());
+      LOG.warn(
+          "recipients not added to the suppression list count={} first={} account={} problem=\"{}\"",
+          problems.size(),
+          missing.get(first).getAddress(),
+          missing.get(first).getAccount(),
+          problems.get(first));
+    }
+  }
+
+  private void run() {
+    List<Suppression> batch = new ArrayList<>();
+    try {
+      do {
+        batch.clear();
+        waiting.drainTo(batch, BATCH);
+        add(batch);
+      } while (batch.size() == BATCH);
+      rounds++;
+      if (rounds % CLEANUP_ROUNDS == 0 && entries.get().leading()) {
+        checkedTo = list.removeEnded(checkedTo, BATCH);
+      }
+    } catch (QueueException e) {
+      // The next bounce of an address that is lost here adds it again.
+      batch.forEach(waiting::offer);
+      LOG.debug("suppression list not changed, retrying", e);
+    } catch (RuntimeException e) {
+      LOG.warn("changing the suppression list failed, retrying", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

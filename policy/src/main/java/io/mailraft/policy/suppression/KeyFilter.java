@@ -1,0 +1,131 @@
+package io.mailraft.policy.suppression;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.mailraft.queue.control.KeyValueTable;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Filter of the keys of the suppression list, so that mail to other recipients needs no read from
+ * disk. Uses two to three bytes for each entry.
+ *
+ * <p>The filter is built in the background when it is first used. It is built again after as many
+ * changes as it has capacity, because removed keys stay in it.
+ */
+final class KeyFilter implements KeyValueTable.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyFilter.class);
+  private static final int CAPACITY_MIN = 1 << 16;
+
+  /** Limits a filter to about 4 % of the heap. With more keys, more mail needs a read from disk. */
+  private static final int CAPACITY_MAX =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 32, CAPACITY_MIN, 100_000_000);
+
+  private final Function<String, List<String>> pages;
+  private final AtomicBoolean building = new AtomicBoolean();
+
+  /** Empty if the list must be read instead. */
+  private volatile Optional<BloomFilter> current = Optional.empty();
+
+  private volatile boolean outdated = true;
+
+  /** Whether the list has no entries. */
+  private volatile boolean empty;
+
+  /** Filter that is being built. Changes go to both filters. */
+  @GuardedBy("this")
+  private Optional<BloomFilter> next = Optional.empty();
+
+  /** Number of changes until the filter is built again. */
+  @GuardedBy("this")
+  private long changesLeft;
+
+  @GuardedBy("this")
+  private long replacements;
+
+  /**
+   * @param pages returns keys after a given key, in their order; none after the last one
+   */
+  KeyFilter(Function<String, List<String>> pages) {
+    this.pages = pages;
+  }
+
+  /** Returns true if the list is known to have no entries. */
+  boolean isEmpty() {
+    return empty;
+  }
+
+  /** Returns false if the list has no entry with this key. */
+  boolean mayContain(String key) {
+    if (outdated && building.compareAndSet(false, true)) {
+      Thread.ofVirtual().name("suppression-filter").start(this::build);
+    }
+    Optional<BloomFilter> filter = current;
+    return filter.isEmpty() || filter.get().mayContain(key);
+  }
+
+  @Override
+  public synchronized void onChange(String namespace, List<String> keys) {
+    if (namespace.equals(SuppressionList.NAMESPACE)) {
+      current.ifPresent(filter -> keys.forEach(filter::add));
+      next.ifPresent(filter -> keys.forEach(filter::add));
+      changesLeft -= keys.size();
+      empty = false;
+      outdated |= changesLeft < 0;
+    }
+  }
+
+  @Override
+  public synchronized void onReplaced() {
+    current = Optional.empty();
+    outdated = true;
+    empty = false;
+    replacements++;
+  }
+
+  private void build() {
+    try {
+      long[] count = {0};
+      forEachPage(page -> count[0] += page.size());
+      long capacity = Math.max(2 * count[0], CAPACITY_MIN);
+      BloomFilter filter = new BloomFilter((int) Math.min(capacity, CAPACITY_MAX));
+      long before;
+      synchronized (this) {
+        next = Optional.of(filter);
+        changesLeft = capacity - count[0];
+        before = replacements;
+      }
+      // Entries can have been added after the first count, and before changes reached the filter.
+      long[] added = {0};
+      forEachPage(
+          page -> {
+            page.forEach(filter::add);
+            added[0] += page.size();
+          });
+      synchronized (this) {
+        next = Optional.empty();
+        if (before == replacements) { // Otherwise, the pages can be of two databases.
+          current = Optional.of(filter);
+          outdated = changesLeft < 0;
+          empty = added[0] == 0 && changesLeft == capacity - count[0];
+        }
+      }
+    } catch (RuntimeException e) {
+      LOG.debug("suppression filter not built, retrying at the next delivery", e);
+    } finally {
+      building.set(false);
+    }
+  }
+
+  private void forEachPage(Consumer<List<String>> visitor) {
+    List<String> page = pages.apply("");
+    while (!page.isEmpty()) {
+      visitor.accept(page);
+      page = pages.apply(page.getLast());
+    }
+  }
+}

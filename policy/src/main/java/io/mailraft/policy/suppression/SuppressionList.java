@@ -1,0 +1,519 @@
+package io.mailraft.policy.suppression;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.admin.StoredSuppression;
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.delivery.Claim;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replicated list of addresses and domains to which no mail is sent, for one account or for all
+ * mail (I10).
+ *
+ * <p>The entries are in the key-value store of the control group and are read from disk, so the
+ * list can have millions of entries. A filter in memory avoids most reads. Thread-safe. Changes
+ * block until they are committed and this node has applied them.
+ */
+public final class SuppressionList implements KeyValueTable.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(SuppressionList.class);
+
+  /** Maximum number of entries in one request or page. */
+  public static final int PAGE_MAX = 10_000;
+
+  /** Entries that an export reads at a time. It holds them while it waits for its client. */
+  public static final int EXPORT_PAGE = 50;
+
+  /** Size of the keys and values at which a page ends. */
+  private static final int PAGE_BYTES_MAX = 2 << 20;
+
+  /** Entries of a page that are read at a time. */
+  private static final int READ_ENTRIES_MAX = 200;
+
+  /** Account of entries that apply to all mail. */
+  public static final String ALL_ACCOUNTS = "";
+
+  static final String NAMESPACE = "suppression";
+
+  /** Number of entries of each account. It changes in one write with the entries. */
+  private static final String COUNTS = "suppression-count";
+
+  /** Maximum length of reason and source, in characters. */
+  public static final int TEXT_CHARS_MAX = 200;
+
+  /** Separates account and address in a key. Accounts have no control characters. */
+  private static final char SEPARATOR = '\t';
+
+  /** Sorts after all keys of an account, and before those of the next one. */
+  private static final char AFTER_SEPARATOR = '\n';
+
+  /** Limits of one log record. */
+  private static final int WRITE_ENTRIES_MAX = 2_000;
+
+  private static final int WRITE_BYTES_MAX = KeyValueStore.WRITE_MAX / 2;
+
+  /** Attempts while other writers change the same entries. */
+  private static final int ATTEMPTS = 20;
+
+  /** Longest wait for other writes of this node. */
+  private static final Duration WRITER_WAIT = Duration.ofSeconds(8);
+
+  /** Lets this node write one batch at a time, because batches of an account share its count. */
+  private final Lock writer = new ReentrantLock(true);
+
+  private final Supplier<KeyValueStore> entries;
+  private final Supplier<SuppressionSettings> settings;
+  private final InstantSource clock;
+  private final KeyFilter filter;
+
+  /**
+   * Page of entries.
+   *
+   * @param next position after the page; empty if there are no more entries
+   */
+  public record Page(List<SuppressionEntry> entries, String next) {}
+
+  /**
+   * Result of a request.
+   *
+   * @param count number of entries that were added or removed
+   * @param problems why entries are invalid or exceed the limit, by their position in the request
+   */
+  public record Changed(int count, Map<Integer, String> problems) {}
+
+  /**
+   * Change of one entry.
+   *
+   * @param position position in the request
+   * @param value empty to remove the entry
+   */
+  private record Edit(int position, String account, Optional<ByteString> value) {}
+
+  /** Creates the list. It must be registered as listener of the store. */
+  public SuppressionList(
+      Supplier<KeyValueStore> entries,
+      Supplier<SuppressionSettings> settings,
+      InstantSource clock) {
+    this.settings = settings;
+    this.entries = entries;
+    this.clock = clock;
+    this.filter = new KeyFilter(this::keys);
+  }
+
+  private List<String> keys(String after) {
+    return entries.get().list(NAMESPACE, "", after, PAGE_MAX).stream()
+        .map(KeyValueTable.Row::key)
+        .toList();
+  }
+
+  @Override
+  public void onChange(String namespace, List<String> keys) {
+    filter.onChange(namespace, keys);
+  }
+
+  @Override
+  public void onReplaced() {
+    filter.onReplaced();
+  }
+
+  /**
+   * Returns the entry that forbids a delivery.
+   *
+   * @param account account of the message; empty if none
+   * @param recipient valid address
+   * @param domain canonical domain of the recipient
+   */
+  public Optional<SuppressionEntry> find(String account, String recipient, String domain) {
+    if (filter.isEmpty()) {
+      return Optional.empty();
+    }
+    String address = SuppressedAddress.of(recipient, domain);
+    Optional<SuppressionEntry> found = active(ALL_ACCOUNTS, address, domain);
+    return found.isPresent() || account.isEmpty() ? found : active(account, address, domain);
+  }
+
+  private Optional<SuppressionEntry> active(String account, String address, String domain) {
+    return active(account, address).or(() -> active(account, domain));
+  }
+
+  private Optional<SuppressionEntry> active(String account, String address) {
+    return filter.mayContain(key(account, address))
+        ? get(account, address).filter(entry -> !entry.hasEnded(clock.millis()))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns whether a claim depends on one of some entries.
+   *
+   * @param keys keys of the entries in the store
+   */
+  static boolean concerns(Set<String> keys, Claim claim) {
+    String address = SuppressedAddress.of(claim.recipient(), claim.domain());
+    String account = claim.message().account();
+    return keys.contains(key(ALL_ACCOUNTS, address))
+        || keys.contains(key(ALL_ACCOUNTS, claim.domain()))
+        || keys.contains(key(account, address))
+        || keys.contains(key(account, claim.domain()));
+  }
+
+  /**
+   * Returns an entry, also if it has ended.
+   *
+   * @param address canonical address or domain
+   */
+  Optional<SuppressionEntry> get(String account, String address) {
+    return entries.get().get(NAMESPACE, key(account, address)).map(SuppressionList::entry);
+  }
+
+  /**
+   * Returns the entry for exactly this address or domain, also if it has ended.
+   *
+   * @param text address or domain in any form
+   */
+  public Optional<SuppressionEntry> find(String account, String text) {
+    return SuppressedAddress.of(text).flatMap(address -> get(account, address));
+  }
+
+  /**
+   * Returns the entries of all accounts that apply to an address, including those that have ended.
+   * The result ends at the size of a page. Entries for all mail come first.
+   *
+   * @param text address or domain
+   * @return empty if the text is neither
+   */
+  public Optional<List<SuppressionEntry>> covering(String text) {
+    return SuppressedAddress.of(text).map(this::ofAllAccounts);
+  }
+
+  /**
+   * Returns the entries of one account that apply to an address, like {@link #covering(String)}.
+   */
+  public Optional<List<SuppressionEntry>> covering(String text, String account) {
+    return SuppressedAddress.of(text).map(address -> ofAccount(address, account));
+  }
+
+  private List<SuppressionEntry> ofAccount(String address, String account) {
+    return Stream.of(address, SuppressedAddress.domainOf(address))
+        .distinct()
+        .flatMap(each -> get(account, each).stream())
+        .toList();
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // Reads from disk do not let other virtual threads run.
+  private List<SuppressionEntry> ofAllAccounts(String address) {
+    List<SuppressionEntry> found = new ArrayList<>();
+    String after = "";
+    int bytes = 0;
+    while (bytes < PAGE_BYTES_MAX) {
+      List<KeyValueTable.Row> first = entries.get().list(NAMESPACE, "", after, 1);
+      if (first.isEmpty()) {
+        return found;
+      }
+      String account = entry(first.getFirst()).account();
+      for (SuppressionEntry entry : ofAccount(address, account)) {
+        found.add(entry);
+        bytes += entry.toProto().getSerializedSize();
+      }
+      after = account + AFTER_SEPARATOR;
+      Thread.yield();
+    }
+    return found;
+  }
+
+  /**
+   * Returns entries by account and address, including those that have ended. A page of large
+   * entries ends before the limit.
+   *
+   * @param account only entries of this account; empty: all entries
+   * @param after {@link Page#next} of the previous page; empty for the first page
+   * @param limit 1 to {@link #PAGE_MAX}
+   */
+  public Page list(Optional<String> account, String after, int limit) {
+    String prefix = account.map(name -> name + SEPARATOR).orElse("");
+    List<SuppressionEntry> page = new ArrayList<>();
+    String last = after;
+    int bytes = 0;
+    while (page.size() < limit && bytes < PAGE_BYTES_MAX) {
+      int count = Math.min(READ_ENTRIES_MAX, limit - page.size());
+      List<KeyValueTable.Row> rows = entries.get().list(NAMESPACE, prefix, last, count);
+      for (KeyValueTable.Row row : rows) {
+        page.add(entry(row));
+        last = row.key();
+        bytes += last.length() + row.value().size();
+      }
+      if (rows.size() < count) {
+        return new Page(page, "");
+      }
+    }
+    return new Page(page, last);
+  }
+
+  /**
+   * Adds entries, and replaces those with the same address and account. Invalid entries, and those
+   * beyond the limit of their account, are reported and do not affect the others.
+   *
+   * @throws QueueException if the result is unknown after a timeout; some entries may be stored
+   */
+  public Changed add(List<Suppression> added) throws QueueException {
+    return change(
+        "added",
+        added,
+        entry ->
+            Optional.of(
+                StoredSuppression.newBuilder()
+                    .setReason(entry.getReason())
+                    .setSource(entry.getSource())
+                    .setSinceMillis(
+                        entry.getSinceMillis() == 0 ? clock.millis() : entry.getSinceMillis())
+                    .setUntilMillis(entry.getUntilMillis())
+                    .build()
+                    .toByteString()));
+  }
+
+  /**
+   * Removes entries.
+   *
+   * @param removed address and account of each entry, and who removes it as the source
+   * @throws QueueException if the result is unknown after a timeout; some entries may be removed
+   */
+  public Changed remove(List<Suppression> removed) throws QueueException {
+    return change("removed", removed, _ -> Optional.empty());
+  }
+
+  private Changed change(
+      String verb, List<Suppression> requested, Function<Suppression, Optional<ByteString>> value)
+      throws QueueException {
+    Map<Integer, String> problems = new TreeMap<>();
+    Map<String, Edit> batch = new LinkedHashMap<>();
+    int changed = 0;
+    int bytes = 0;
+    for (int i = 0; i < requested.size(); i++) {
+      Suppression entry = requested.get(i);
+      Optional<String> address = SuppressedAddress.of(entry.getAddress());
+      Optional<String> problem =
+          address.isEmpty()
+              ? Optional.of("is neither an address nor a domain")
+              : problem(entry, address.get());
+      if (problem.isPresent()) {
+        problems.put(i, problem.get());
+        continue;
+      }
+      Optional<ByteString> next = value.apply(entry);
+      batch.put(
+          key(entry.getAccount(), address.orElseThrow()), new Edit(i, entry.getAccount(), next));
+      bytes += next.map(ByteString::size).orElse(0);
+      if (batch.size() == WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
+        changed += write(batch, problems);
+        batch.clear();
+        bytes = 0;
+      }
+    }
+    changed += write(batch, problems);
+    if (changed > 0) {
+      Suppression first = requested.getFirst();
+      LOG.info(
+          "suppression list: entries {} count={} first={} account={} by=\"{}\"",
+          verb,
+          changed,
+          first.getAddress(),
+          first.getAccount(),
+          first.getSource());
+    }
+    return new Changed(changed, problems);
+  }
+
+  /**
+   * Removes entries that have ended from one page.
+   *
+   * @param after last key of the previous page; empty for the first page
+   * @return last key of this page; empty after the last page
+   */
+  String removeEnded(String after, int limit) throws QueueException {
+    List<KeyValueTable.Row> page = entries.get().list(NAMESPACE, "", after, limit);
+    long now = clock.millis();
+    List<KeyValueStore.Change> removals =
+        page.stream()
+            .filter(row -> entry(row).hasEnded(now))
+            .map(
+                row ->
+                    new KeyValueStore.Change(
+                        NAMESPACE, row.key(), Optional.empty(), row.revision()))
+            .toList();
+    if (!removals.isEmpty()) {
+      // If one of them was changed meanwhile, the next round removes the others.
+      lockWriter();
+      try {
+        Counts counts = new Counts();
+        removals.forEach(removal -> counts.add(accountOf(removal.key()), -1));
+        var _ = entries.get().write(counts.with(removals));
+      } finally {
+        writer.unlock();
+      }
+    }
+    return page.size() < limit ? "" : page.getLast().key();
+  }
+
+  private static Optional<String> problem(Suppression entry, String address) {
+    for (String text : List.of(entry.getAccount(), entry.getReason(), entry.getSource())) {
+      if (text.chars().anyMatch(Character::isISOControl)) {
+        return Optional.of("has control characters in account, reason or source");
+      }
+    }
+    if (entry.getReason().length() > TEXT_CHARS_MAX
+        || entry.getSource().length() > TEXT_CHARS_MAX) {
+      return Optional.of("has a reason or source of more than " + TEXT_CHARS_MAX + " characters");
+    }
+    return key(entry.getAccount(), address).getBytes(StandardCharsets.UTF_8).length
+            > KeyValueStore.KEY_MAX
+        ? Optional.of("is too long together with the name of the account")
+        : Optional.empty();
+  }
+
+  /**
+   * Writes or deletes entries, and returns how many there were to write or delete.
+   *
+   * @param problems receives the entries that exceed the limit of their account
+   */
+  private int write(Map<String, Edit> batch, Map<Integer, String> problems) throws QueueException {
+    if (batch.isEmpty()) {
+      return 0;
+    }
+    lockWriter();
+    try {
+      for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        Counts counts = new Counts();
+        Map<Integer, String> beyondLimit = new HashMap<>();
+        List<KeyValueStore.Change> writes = changes(batch, counts, beyondLimit);
+        if (writes.isEmpty() || entries.get().write(counts.with(writes))) {
+          problems.putAll(beyondLimit);
+          return writes.size();
+        }
+      }
+    } finally {
+      writer.unlock();
+    }
+    throw tooManyWriters();
+  }
+
+  private List<KeyValueStore.Change> changes(
+      Map<String, Edit> batch, Counts counts, Map<Integer, String> beyondLimit) {
+    SuppressionSettings limits = settings.get();
+    List<KeyValueStore.Change> writes = new ArrayList<>(batch.size());
+    batch.forEach(
+        (key, edit) -> {
+          long revision =
+              entries.get().get(NAMESPACE, key).map(KeyValueTable.Row::revision).orElse(0L);
+          int added = (edit.value().isPresent() ? 1 : 0) - (revision == 0 ? 0 : 1);
+          boolean forAll = edit.account().equals(ALL_ACCOUNTS);
+          int limit = forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount();
+          if (added > 0 && counts.of(edit.account()) >= limit) {
+            beyondLimit.put(
+                edit.position(),
+                "exceeds the limit of %d entries %s; remove entries, or raise suppression.%s"
+                    .formatted(
+                        limit,
+                        forAll ? "for all mail" : "of the account",
+                        forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
+          } else if (revision != 0 || edit.value().isPresent()) {
+            counts.add(edit.account(), added);
+            writes.add(new KeyValueStore.Change(NAMESPACE, key, edit.value(), revision));
+          }
+        });
+    return writes;
+  }
+
+  private void lockWriter() throws QueueException {
+    try {
+      if (!writer.tryLock(WRITER_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+        throw tooManyWriters();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new QueueException(
+          Reason.BUSY, "interrupted before the suppression list was changed; try again", e);
+    }
+  }
+
+  private static QueueException tooManyWriters() {
+    return new QueueException(
+        Reason.BUSY, "entries of the suppression list change too often; try again");
+  }
+
+  /** Numbers of entries by account, as one write reads and changes them. */
+  private final class Counts {
+    private final Map<String, Long> numbers = new HashMap<>();
+    private final Map<String, Long> revisions = new HashMap<>();
+
+    long of(String account) {
+      return numbers.computeIfAbsent(account, this::read);
+    }
+
+    private long read(String account) {
+      Optional<KeyValueTable.Row> row = entries.get().get(COUNTS, key(account, ""));
+      revisions.put(account, row.map(KeyValueTable.Row::revision).orElse(0L));
+      return row.map(found -> Long.parseLong(found.value().toStringUtf8())).orElse(0L);
+    }
+
+    void add(String account, int added) {
+      numbers.put(account, of(account) + added);
+    }
+
+    /** Returns changes of entries together with the new numbers. */
+    List<KeyValueStore.Change> with(List<KeyValueStore.Change> changes) {
+      List<KeyValueStore.Change> all = new ArrayList<>(changes);
+      // Also a 0 is written: a write of deletions only would not fail if its entries are gone.
+      numbers.forEach(
+          (account, number) ->
+              all.add(
+                  new KeyValueStore.Change(
+                      COUNTS,
+                      key(account, ""),
+                      Optional.of(ByteString.copyFromUtf8(Long.toString(Math.max(0, number)))),
+                      revisions.getOrDefault(account, 0L))));
+      return all;
+    }
+  }
+
+  private static String accountOf(String key) {
+    return key.substring(0, key.indexOf(SEPARATOR));
+  }
+
+  private static String key(String account, String address) {
+    return account + SEPARATOR + address;
+  }
+
+  private static SuppressionEntry entry(KeyValueTable.Row row) {
+    int separator = row.key().indexOf(SEPARATOR);
+    try {
+      return new SuppressionEntry(
+          row.key().substring(separator + 1),
+          accountOf(row.key()),
+          StoredSuppression.parseFrom(row.value()));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("cannot parse an entry of the suppression list", e);
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package io.mailraft.policy.hook;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.config.hook.HookLimits.OnError;
+import io.mailraft.delivery.compute.RunawayException;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Hooks without threads of their own, like scripts. */
+@Tag("slow")
+class BoundHookTest {
+  @Test
+  void i13_a_computation_that_never_ends_is_not_passed_over_like_an_error() {
+    BoundHook hook =
+        new BoundHook(
+            "endless",
+            this,
+            Optional.empty(),
+            OnError.CONTINUE,
+            () -> {},
+            new SimpleMeterRegistry());
+    AtomicBoolean ended = new AtomicBoolean();
+    Callable<String> endless =
+        () -> {
+          while (!ended.get()) {
+            Thread.onSpinWait();
+          }
+          return "";
+        };
+    FutureTask<Optional<String>> call =
+        new FutureTask<>(() -> hook.call(HookRunner.DELIVERY, endless));
+    Thread.ofVirtual().start(call);
+    try {
+      assertThatThrownBy(call::get).hasCauseInstanceOf(RunawayException.class);
+    } finally {
+      ended.set(true);
+    }
+  }
+}

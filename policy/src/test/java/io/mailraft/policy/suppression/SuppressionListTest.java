@@ -1,0 +1,310 @@
+package io.mailraft.policy.suppression;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.MessageMetadata;
+import io.mailraft.delivery.Outcome;
+import io.mailraft.queue.LoneQueue;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.testkit.cluster.Await;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Suppression list in a real control group. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SuppressionListTest {
+  private Path directory;
+  private Queue queue;
+  private SuppressionList list;
+
+  @BeforeAll
+  void start(@TempDir Path temporary) throws Exception {
+    directory = temporary;
+    open();
+  }
+
+  private void open() throws Exception {
+    queue = LoneQueue.start(directory);
+    list =
+        new SuppressionList(queue::entries, () -> SuppressionSettings.NONE, InstantSource.system());
+    queue.entries().onChange(list);
+  }
+
+  @AfterAll
+  void stop() {
+    queue.close();
+  }
+
+  private static Suppression entry(String address) {
+    return Suppression.newBuilder().setAddress(address).setReason("test").build();
+  }
+
+  private void add(Suppression... entries) throws QueueException {
+    assertThat(list.add(Arrays.asList(entries)).problems()).isEmpty();
+  }
+
+  private Optional<String> find(String account, String recipient) {
+    String domain = recipient.substring(recipient.indexOf('@') + 1);
+    return list.find(account, recipient, domain).map(SuppressionEntry::address);
+  }
+
+  @Test
+  void an_address_is_found_in_any_case_and_a_domain_for_all_its_addresses() throws Exception {
+    add(entry("Ada@Case.Example"), entry("whole.example"), entry("ü@bücher.example"));
+    assertThat(find("", "aDA@case.example")).contains("ada@case.example");
+    assertThat(find("", "bob@case.example")).isEmpty();
+    assertThat(find("", "anybody@whole.example")).contains("whole.example");
+    assertThat(find("", "anybody@sub.whole.example")).isEmpty();
+    assertThat(find("", "ü@xn--bcher-kva.example")).contains("ü@xn--bcher-kva.example");
+  }
+
+  @Test
+  void letters_beyond_ascii_are_not_folded_into_the_address_of_somebody_else() throws Exception {
+    add(entry("\u212Aate@fold.example"), entry("kim@fold.example"));
+    assertThat(find("", "kate@fold.example")).isEmpty();
+    assertThat(find("", "\u212Aim@fold.example")).isEmpty();
+    assertThat(find("", "\u212AATE@fold.example")).isPresent();
+  }
+
+  @Test
+  void an_entry_of_an_account_concerns_only_its_mail() throws Exception {
+    add(
+        entry("ada@own.example").toBuilder().setAccount("shop").build(),
+        entry("ada@own.example").toBuilder().setAccount("shop2").build(),
+        entry("own.example").toBuilder().setAccount("news").build());
+    assertThat(find("shop", "ada@own.example")).isPresent();
+    assertThat(find("news", "bob@own.example")).contains("own.example");
+    assertThat(find("", "ada@own.example")).isEmpty();
+    assertThat(find("other", "ada@own.example")).isEmpty();
+    assertThat(list.covering("ada@own.example").orElseThrow())
+        .extracting(SuppressionEntry::account)
+        .containsExactly("news", "shop", "shop2");
+    assertThat(list.list(Optional.of("shop"), "", 10).entries()).hasSize(1);
+  }
+
+  @Test
+  void an_entry_ends_at_its_time() throws Exception {
+    long now = System.currentTimeMillis();
+    add(
+        entry("old@end.example").toBuilder().setUntilMillis(now - 1).build(),
+        entry("new@end.example").toBuilder().setUntilMillis(now + 3_600_000).build());
+    assertThat(find("", "old@end.example")).isEmpty();
+    assertThat(find("", "new@end.example")).isPresent();
+  }
+
+  @Test
+  void invalid_entries_do_not_affect_others() throws Exception {
+    SuppressionList.Changed changed =
+        list.add(
+            List.of(
+                entry("@"),
+                entry("a b@bad.example"),
+                entry("localhost"),
+                entry("good@bad.example"),
+                entry("x@bad.example").toBuilder().setReason("a\nb").build(),
+                entry("y@bad.example").toBuilder().setAccount("é".repeat(250)).build()));
+    assertThat(changed.count()).isEqualTo(1);
+    assertThat(changed.problems()).containsOnlyKeys(0, 1, 2, 4, 5);
+    assertThat(find("", "good@bad.example")).isPresent();
+  }
+
+  @Test
+  void i10_many_entries_are_listed_in_pages_and_survive_a_restart() throws Exception {
+    List<Suppression> many =
+        IntStream.range(0, 5_000)
+            .mapToObj(i -> entry(i + "@many.example").toBuilder().setAccount("bulk").build())
+            .toList();
+    assertThat(list.add(many).count()).isEqualTo(5_000);
+    queue.close();
+    open();
+    List<String> listed = new ArrayList<>();
+    String next = "";
+    do {
+      SuppressionList.Page page = list.list(Optional.of("bulk"), next, 999);
+      page.entries().forEach(entry -> listed.add(entry.address()));
+      next = page.next();
+    } while (!next.isEmpty());
+    assertThat(listed).hasSize(5_000).doesNotHaveDuplicates();
+    assertThat(list.remove(many).count()).isEqualTo(5_000);
+    assertThat(list.remove(many).count()).isZero();
+  }
+
+  private static Claim claim(String recipient) {
+    return new Claim(
+        "0199c5d0a1b0010000",
+        1,
+        1,
+        "default",
+        recipient.substring(recipient.indexOf('@') + 1),
+        recipient,
+        new MessageMetadata("s@s.example", 1, false, false, false, "", "", "", "", "", "", 0),
+        0,
+        Optional.empty(),
+        Claim.OtherSources.NONE);
+  }
+
+  @Test
+  void i2_each_suppressed_claim_gets_one_outcome_and_waiting_claims_return_after_a_change()
+      throws Exception {
+    add(entry("stop@filter.example").toBuilder().setReason("complaint").build());
+    List<Outcome> outcomes = new ArrayList<>();
+    BlockingQueue<Predicate<Claim>> returned = new LinkedBlockingQueue<>();
+    try (SuppressionFilter filter =
+        new SuppressionFilter(list, outcomes::add, returned::add, new SimpleMeterRegistry())) {
+      Claim allowed = claim("go@filter.example");
+      assertThat(filter.filter(List.of(claim("stop@filter.example"), allowed)))
+          .containsExactly(allowed);
+      assertThat(outcomes).hasSize(1);
+      assertThat(outcomes.getFirst()).isInstanceOf(Outcome.Bounced.class);
+      assertThat(outcomes.getFirst().reply())
+          .startsWith("550 5.7.1 ")
+          .contains("complaint", "mailraft suppression remove stop@filter.example");
+
+      queue.entries().onChange(filter);
+      add(entry("filter.example"));
+      Await.until(Duration.ofSeconds(10), "the change", () -> !returned.isEmpty());
+      Predicate<Claim> concerned = returned.take();
+      assertThat(concerned).accepts(allowed).rejects(claim("go@other.example"));
+    }
+  }
+
+  private static Outcome bounce(String recipient, ReplyCategory category, String host) {
+    return new Outcome.Bounced(
+        claim(recipient),
+        "550 5.1.1 No such user",
+        "",
+        host,
+        Optional.empty(),
+        category,
+        category == ReplyCategory.RECIPIENT_UNKNOWN && !host.isEmpty());
+  }
+
+  @Test
+  void unknown_recipients_are_added_only_if_configured() throws Exception {
+    AtomicReference<SuppressionSettings> settings = new AtomicReference<>(SuppressionSettings.NONE);
+    List<Outcome> outcomes = new ArrayList<>();
+    try (AutomaticSuppression automatic =
+        new AutomaticSuppression(
+            list, outcomes::add, settings::get, queue::entries, InstantSource.system())) {
+      automatic.start();
+      automatic.report(bounce("off@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
+      settings.set(
+          new SuppressionSettings(Optional.of(Duration.ofDays(90)), Optional.empty(), 100, 100));
+      automatic.report(bounce("full@auto.example", ReplyCategory.MAILBOX_FULL, "mx"));
+      automatic.report(bounce("local@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, ""));
+      automatic.report(bounce("gone@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
+      Await.until(
+          Duration.ofSeconds(10), "the entry", () -> find("", "gone@auto.example").isPresent());
+      assertThat(outcomes).hasSize(4);
+      assertThat(automatic.complaint("a@auto.example", "", "1")).isEmpty();
+      assertThat(find("", "off@auto.example")).isEmpty();
+      assertThat(find("", "full@auto.example")).isEmpty();
+      assertThat(find("", "local@auto.example")).isEmpty();
+    }
+  }
+
+  @Test
+  void ended_entries_are_removed() throws Exception {
+    add(entry("past@removed.example").toBuilder().setUntilMillis(1).build());
+    String next = list.removeEnded("", 3);
+    while (!next.isEmpty()) {
+      next = list.removeEnded(next, 3);
+    }
+    assertThat(list.find("", "past@removed.example")).isEmpty();
+  }
+
+  /** Returns the list as another node with a limit of three entries for each account has it. */
+  private SuppressionList limited() {
+    SuppressionSettings limits =
+        new SuppressionSettings(Optional.of(Duration.ofDays(1)), Optional.empty(), 3, 1_000);
+    return new SuppressionList(queue::entries, () -> limits, InstantSource.system());
+  }
+
+  private static List<Suppression> of(String account, String... names) {
+    return Arrays.stream(names)
+        .map(name -> entry(name + "@limit.example").toBuilder().setAccount(account).build())
+        .toList();
+  }
+
+  @Test
+  void i13_an_account_has_a_limit_of_entries_that_does_not_affect_others() throws Exception {
+    SuppressionList limited = limited();
+    SuppressionList.Changed changed = limited.add(of("full", "a", "b", "c", "d"));
+    assertThat(changed.count()).isEqualTo(3);
+    assertThat(changed.problems()).containsOnlyKeys(3);
+    assertThat(changed.problems().get(3)).contains("limit of 3", "maxEntriesPerAccount");
+    assertThat(limited.add(of("empty", "d")).count()).isOne();
+    try (AutomaticSuppression automatic =
+        new AutomaticSuppression(
+            limited,
+            _ -> {},
+            () -> SuppressionSettings.NONE,
+            queue::entries,
+            InstantSource.system())) {
+      automatic.add(of("full", "d"));
+    }
+    assertThat(list.find("full", "d@limit.example")).isEmpty();
+
+    Suppression ended = of("full", "a").getFirst().toBuilder().setUntilMillis(1).build();
+    assertThat(limited.add(List.of(ended)).count()).as("replaced").isOne();
+    assertThat(limited.removeEnded("", SuppressionList.PAGE_MAX)).isEmpty();
+    assertThat(limited.remove(of("full", "b", "missing")).count()).isOne();
+    assertThat(limited.add(of("full", "d", "e", "f")).problems()).containsOnlyKeys(2);
+  }
+
+  @Test
+  void i13_the_search_in_all_accounts_ends_at_the_size_of_a_page() throws Exception {
+    String text = "\u20ac".repeat(SuppressionList.TEXT_CHARS_MAX);
+    Suppression large = entry("many.example").toBuilder().setReason(text).setSource(text).build();
+    List<Suppression> entries =
+        IntStream.range(0, 2_000)
+            .mapToObj(i -> large.toBuilder().setAccount("many" + i).build())
+            .toList();
+    assertThat(list.add(entries).count()).isEqualTo(2_000);
+    assertThat(list.covering("a@many.example").orElseThrow().size()).isBetween(1_000, 1_999);
+    assertThat(list.covering("a@many.example", "many999").orElseThrow()).hasSize(1);
+    assertThat(list.remove(entries).count()).isEqualTo(2_000);
+  }
+
+  @Test
+  void i13_the_limit_holds_if_several_nodes_add_at_once() throws Exception {
+    List<Callable<SuppressionList.Changed>> writers = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      List<Suppression> one = of("racing", "n" + i);
+      writers.add(() -> limited().add(one));
+    }
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<SuppressionList.Changed> result : threads.invokeAll(writers)) {
+        assertThat(result.get().count() + result.get().problems().size()).isOne();
+      }
+    }
+    assertThat(list.list(Optional.of("racing"), "", 10).entries()).hasSize(3);
+  }
+}

@@ -1,0 +1,104 @@
+package io.mailraft.queue.claim;
+
+import io.mailraft.api.link.QuotaRequest;
+import io.mailraft.api.link.RequestQuota;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.grants.OverQuotaException;
+import io.mailraft.queue.grants.QuotaRequestThread;
+import io.mailraft.queue.grants.QuotaReservation;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.peer.PeerService;
+import io.mailraft.queue.replica.LeaderClient;
+import io.mailraft.queue.submit.MessageSubmission;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+
+/**
+ * Client for quotas. Uses units of this node's shares, and requests more from the control leader.
+ */
+public final class QuotaClient implements AutoCloseable {
+  /** Maximum number of domains that one message can be charged to. */
+  private static final int SENDER_DOMAINS_MAX = 20;
+
+  private final LeaderClient control;
+  private final Supplier<Optional<NodeLease.Lease>> held;
+  private final Supplier<Quotas> quotas;
+  private final Duration timeout;
+  private final QuotaRequestThread thread;
+
+  /**
+   * @param held returns the latest lease of this node
+   * @param quotas returns the quotas of the current cluster document
+   * @param timeout maximum time that a message waits for units
+   */
+  public QuotaClient(
+      LeaderClient control,
+      ControlStateMachine stateMachine,
+      Supplier<Optional<NodeLease.Lease>> held,
+      Supplier<Quotas> quotas,
+      Duration timeout) {
+    this.control = control;
+    this.held = held;
+    this.quotas = quotas;
+    this.timeout = timeout;
+    this.thread = new QuotaRequestThread(quotas, this::send);
+    stateMachine.onQuotas(
+        decision ->
+            held.get()
+                .ifPresent(lease -> thread.onDecision(decision, lease.node(), lease.epoch())));
+  }
+
+  /** Returns the thread that holds this node's shares and requests more units. */
+  public QuotaRequestThread thread() {
+    return thread;
+  }
+
+  private void send(List<QuotaRequest> requests) {
+    Optional<NodeLease.Lease> lease = held.get();
+    Optional<PeerService> leader = control.leaderPeer();
+    if (lease.isPresent() && leader.isPresent()) {
+      leader
+          .get()
+          .requestQuota(
+              RequestQuota.newBuilder()
+                  .setNode(lease.get().node())
+                  .setEpoch(lease.get().epoch())
+                  .addAllRequests(requests)
+                  .build());
+    }
+  }
+
+  /** See {@link MessageSubmission#charge}. */
+  public QuotaReservation take(String account, Set<String> senderDomains, int recipients)
+      throws QueueException {
+    if (senderDomains.size() > SENDER_DOMAINS_MAX && !quotas.get().senderDomains().isEmpty()) {
+      String text = "The From field has mailboxes of more than " + SENDER_DOMAINS_MAX + " domains";
+      throw new QueueException(Reason.INVALID, text, text);
+    }
+    try {
+      return thread.reservation(account, senderDomains, recipients, timeout);
+    } catch (OverQuotaException e) {
+      throw new QueueException(e);
+    } catch (TimeoutException e) {
+      throw new QueueException(
+          Reason.NO_MAJORITY, "no answer from the control leader about a quota in time", e);
+    } catch (ExecutionException e) {
+      throw new QueueException(Reason.BUSY, String.valueOf(e.getMessage()), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new QueueException(Reason.STOPPING, "interrupted while waiting for a quota", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,14 @@
+package io.mailraft.queue.model;
+
+import io.mailraft.api.stored.StoredEvent;
+
+/**
+ * An event of a message.
+ *
+ * @param message the message
+ * @param position position in the timeline, from which a client can request the following events
+ * @param recipient address of the delivery; empty if the event belongs to the message as a whole
+ * @param what the stored event
+ */
+public record MessageEvent(
+    MessageSummary message, String position, String recipient, StoredEvent what) {}

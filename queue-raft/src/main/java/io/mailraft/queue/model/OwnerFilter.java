@@ -1,0 +1,32 @@
+package io.mailraft.queue.model;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.QueueBrowser;
+import java.util.Optional;
+
+/**
+ * Selection of messages by their owner. {@link QueueBrowser}, {@link MessageHistory} and {@link
+ * DeliveryOrders} treat messages outside their selection as unknown.
+ *
+ * @param all whether all messages are selected
+ * @param owner otherwise, their owner; empty for messages without one
+ */
+public record OwnerFilter(boolean all, Optional<String> owner) {
+  /** All messages. */
+  public static final OwnerFilter ALL = new OwnerFilter(true, Optional.empty());
+
+  /** Messages that clients without an account submitted. */
+  public static final OwnerFilter WITHOUT_OWNER = new OwnerFilter(false, Optional.empty());
+
+  /** Returns a filter for the messages of one account. Names are compared exactly. */
+  public static OwnerFilter of(String account) {
+    return new OwnerFilter(false, Optional.of(account));
+  }
+
+  /** Returns whether a message is in the selection. */
+  public boolean includes(Envelope envelope) {
+    return all || MessageOwner.of(envelope).equals(owner);
+  }
+}

@@ -1,0 +1,115 @@
+package io.mailraft.queue.operation;
+
+import io.mailraft.api.actions.AutomationRule;
+import io.mailraft.api.actions.RefusalCount;
+import io.mailraft.api.actions.StoredAction;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.value.Durations;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Changes of automatic actions by refusals and by time, and their events. */
+final class ActionTransitions {
+  /** Steps in which a reduced rate doubles within the duration of its rule. */
+  private static final int STEPS = 4;
+
+  private static final double STEP_FACTOR = Math.pow(2, 1.0 / STEPS);
+  private static final String TIME_OVER = "its time is over";
+
+  /**
+   * The rates of all receivers rise at multiples of this time, because all nodes review their
+   * connections after each change.
+   */
+  private static final long STEP_MILLIS = Duration.ofSeconds(10).toMillis();
+
+  private ActionTransitions() {}
+
+  private static long stepEnd(long nowMillis, long durationMillis) {
+    long end = nowMillis + durationMillis / STEPS;
+    return durationMillis / STEPS < STEP_MILLIS
+        ? end
+        : Math.ceilDiv(end, STEP_MILLIS) * STEP_MILLIS;
+  }
+
+  /** Returns an action that has started, or was in force and continues. */
+  static StoredAction started(Optional<StoredAction> current, RefusalCount count, long nowMillis) {
+    Optional<StoredAction> active = current.filter(action -> action.getEndedBy().isEmpty());
+    if (active.isPresent()
+        && nowMillis - active.get().getChangedMillis() < RefusalWindows.SETTLING.toMillis()) {
+      return active.get(); // Another leader was faster.
+    }
+    StoredAction.Builder action =
+        active
+            .map(StoredAction::toBuilder)
+            .orElseGet(() -> StoredAction.newBuilder().setSinceMillis(nowMillis))
+            .setRule(count.getRule())
+            .setZone(count.getZone())
+            .setSite(count.getSite())
+            .setSource(count.getSource())
+            .setReply(count.getReply())
+            .setChangedMillis(nowMillis);
+    long durationMillis = count.getRule().getDurationMillis();
+    if (!count.getRule().getAction().equals(Action.SLOW_DOWN.id())) {
+      return action.setUntilMillis(nowMillis + durationMillis).build();
+    }
+    int rate =
+        active.isPresent()
+            ? active.get().getRatePerMinute() / 2
+            : Math.max(count.getSentPerMinute() / 2, count.getAcceptedPerMinute());
+    return action
+        .setRatePerMinute(Math.max(1, rate))
+        .setFullPerMinute(Math.max(action.getFullPerMinute(), count.getSentPerMinute()))
+        .setUntilMillis(stepEnd(nowMillis, durationMillis))
+        .build();
+  }
+
+  /** Returns an action after the time that it has reached. */
+  static StoredAction next(StoredAction action, long nowMillis) {
+    if (!action.getEndedBy().isEmpty() || action.getUntilMillis() > nowMillis) {
+      return action;
+    }
+    int rate =
+        (int) Math.min(Integer.MAX_VALUE, Math.ceil(action.getRatePerMinute() * STEP_FACTOR));
+    if (action.getRatePerMinute() == 0 || rate >= action.getFullPerMinute()) {
+      return action.toBuilder().setEndedBy(TIME_OVER).build();
+    }
+    return action.toBuilder()
+        .setRatePerMinute(rate)
+        .setUntilMillis(stepEnd(nowMillis, action.getRule().getDurationMillis()))
+        .build();
+  }
+
+  /** Returns the reason of an action, for people. */
+  static String reason(AutomationRule rule, String reply) {
+    String category = rule.getCategory().name().toLowerCase(Locale.ROOT);
+    return rule.getTimes() == 1
+        ? category + ": " + reply
+        : "%d times %s within %s: %s"
+            .formatted(
+                rule.getTimes(),
+                category,
+                Durations.format(Duration.ofMillis(rule.getWithinMillis())),
+                reply);
+  }
+
+  /** Returns the event for the start or end of an action. */
+  static AddClusterEvent event(StoredAction action, ClusterEventKind kind) {
+    AddClusterEvent.Builder event =
+        AddClusterEvent.newBuilder()
+            .setKind(kind)
+            .setAction(action.getRule().getAction())
+            .setZone(action.getZone())
+            .setSite(action.getSite())
+            .setSource(action.getSource())
+            .setCategory(action.getRule().getCategory());
+    return kind == ClusterEventKind.ACTION_ENDED
+        ? event.setText(action.getEndedBy()).build()
+        : event
+            .setText(reason(action.getRule(), action.getReply()))
+            .setUntilMillis(action.getRatePerMinute() > 0 ? 0 : action.getUntilMillis())
+            .build();
+  }
+}

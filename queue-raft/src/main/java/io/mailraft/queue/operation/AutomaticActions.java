@@ -1,0 +1,375 @@
+package io.mailraft.queue.operation;
+
+import io.mailraft.api.actions.RefusalCount;
+import io.mailraft.api.actions.RefusalReport;
+import io.mailraft.api.actions.StoredAction;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.value.SitePattern;
+import io.mailraft.queue.control.AutomaticActionState;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Automatic actions for receivers that refuse mail (docs/operate/traffic-shaping.md). They are
+ * replicated, apply to every node, and last until their time is over or an operator ends them
+ * (I10). Thread-safe.
+ *
+ * <p>Each node reports the refusals that it gets to the leader of the control group. The leader
+ * starts, changes and ends actions on one thread of its own. During a leader change, two nodes can
+ * do so for a moment. Each change therefore depends on the revision of the action.
+ */
+public final class AutomaticActions implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AutomaticActions.class);
+
+  /** Maximum number of actions in force. */
+  static final int ACTIONS_MAX = 5000;
+
+  /** Size of the reports that wait for the thread from which further ones are dropped. */
+  private static final int WAITING_BYTES_MAX = 1 << 20;
+
+  private static final int REPLY_CHARS_MAX = 500;
+  private static final String AUTHOR = "mailraft";
+
+  private final ControlStateMachine stateMachine;
+  private final KeyValueStore entries;
+  private final Suspensions suspensions;
+  private final Events events;
+  private final InstantSource clock;
+  private final RefusalReporter reporter = new RefusalReporter();
+  private final RefusalWindows windows = new RefusalWindows(Runtime.getRuntime().maxMemory());
+  private final AtomicInteger waitingBytes = new AtomicInteger();
+  private final AtomicBoolean tidying = new AtomicBoolean();
+  private final ExecutorService thread =
+      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("automatic-actions").factory());
+
+  /** Receiver of cluster events. */
+  @FunctionalInterface
+  public interface Events {
+    /** Adds an event to the event stream. Blocks until the event is committed. */
+    void add(AddClusterEvent event) throws QueueException;
+  }
+
+  public AutomaticActions(
+      ControlStateMachine stateMachine,
+      KeyValueStore entries,
+      Suspensions suspensions,
+      Events events,
+      InstantSource clock) {
+    this.stateMachine = stateMachine;
+    this.entries = entries;
+    this.suspensions = suspensions;
+    this.events = events;
+    this.clock = clock;
+  }
+
+  /** Returns the actions that are in force, as applied by this node. */
+  public List<ReceiverAction> active() {
+    return stateMachine.current().actions().active().all();
+  }
+
+  /**
+   * Traffic of this node to a receiver.
+   *
+   * @param sent sends per minute
+   * @param accepted sends per minute that the receiver did not refuse
+   */
+  public record Traffic(int sent, int accepted) {}
+
+  /**
+   * Counts a refusal for a rule. Does not block.
+   *
+   * @param zone zone of the refused mail
+   * @param site MX host, or {@code *.} and a domain
+   * @param source local address
+   * @param mailbox refused recipient; empty if the refusal concerns the connection
+   */
+  public void onRefusal(
+      AutomationRule rule,
+      String zone,
+      String site,
+      String source,
+      String reply,
+      Optional<String> mailbox,
+      Traffic traffic) {
+    if (rule.action() == Action.NOTHING) {
+      return;
+    }
+    boolean ofSource = rule.action() == Action.PAUSE_SOURCE;
+    // Repeated refusals of one recipient must not change the delivery of other mail.
+    List<Long> mailboxes =
+        mailbox.filter(_ -> rule.times() > 1 && rule.action() != Action.ALERT).stream()
+            .map(AutomaticActions::hash)
+            .toList();
+    reporter.add(
+        RefusalCount.newBuilder()
+            .setRule(AutomaticActionState.stored(rule))
+            .setZone(ofSource || rule.action() == Action.SUSPEND ? "" : zone)
+            .setSite(site)
+            .setSource(ofSource ? source : "")
+            .setRefusals(1 - mailboxes.size())
+            .addAllMailboxes(mailboxes)
+            .setReply(reply.substring(0, Math.min(REPLY_CHARS_MAX, reply.length())))
+            .setSentPerMinute(traffic.sent())
+            .setAcceptedPerMinute(traffic.accepted())
+            .build());
+  }
+
+  /** Returns a hash that is equal on all nodes. A collision only leaves out one refusal. */
+  private static long hash(String mailbox) {
+    return UUID.nameUUIDFromBytes(mailbox.getBytes(StandardCharsets.UTF_8))
+        .getLeastSignificantBits();
+  }
+
+  public RefusalReporter reporter() {
+    return reporter;
+  }
+
+  /** Handles the report of a node. Has no effect if this node does not lead the control group. */
+  public void onReport(RefusalReport report) {
+    if (entries.leading() && waitingBytes.get() < WAITING_BYTES_MAX) {
+      waitingBytes.addAndGet(report.getSerializedSize());
+      run(
+          () -> {
+            waitingBytes.addAndGet(-report.getSerializedSize());
+            for (RefusalCount count : report.getCountsList()) {
+              Optional<RefusalWindows.Reached> reached =
+                  windows.add(report.getNode(), count, System.nanoTime());
+              if (reached.isPresent()) {
+                start(reached.get().count());
+              }
+            }
+          });
+    }
+  }
+
+  /** Task of the thread. */
+  @FunctionalInterface
+  private interface Task {
+    void run() throws QueueException;
+  }
+
+  private void run(Task task) {
+    try {
+      thread.execute(
+          () -> {
+            try {
+              task.run();
+            } catch (QueueException | RuntimeException e) {
+              LOG.warn("automatic actions not changed error=\"{}\"", e.getMessage());
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      LOG.trace("stopping", e);
+    }
+  }
+
+  private void start(RefusalCount count) throws QueueException {
+    Optional<AutomationRule> rule = AutomaticActionState.rule(count.getRule());
+    if (rule.isEmpty()) {
+      return; // From a newer version.
+    }
+    if (rule.get().action() == Action.SUSPEND) {
+      suspend(count, rule.get());
+      return;
+    }
+    String key =
+        String.join(
+            "/", count.getSite(), rule.get().action().id(), count.getZone(), count.getSource());
+    Map<String, StoredAction> all = stateMachine.current().actions().all();
+    if (!all.containsKey(key) && all.size() >= ACTIONS_MAX) {
+      Optional<String> displaced = ActionDisplacement.of(all, count.getSite());
+      if (displaced.isEmpty()) {
+        LOG.warn("automatic action not started: limit of {} reached key={}", ACTIONS_MAX, key);
+        return;
+      }
+      endAction(displaced.get(), "limit of " + ACTIONS_MAX + " automatic actions reached");
+      report(displaced.get());
+    }
+    long now = clock.millis();
+    Changed changed =
+        change(key, current -> Optional.of(ActionTransitions.started(current, count, now)));
+    changed.after().ifPresent(after -> onStarted(key, changed.before(), after));
+    report(key);
+  }
+
+  private static void onStarted(String key, Optional<StoredAction> before, StoredAction after) {
+    if (!before.equals(Optional.of(after))) {
+      LOG.warn(
+          "automatic action key={} category={} rate={} reply=\"{}\"",
+          key,
+          after.getRule().getCategory(),
+          after.getRatePerMinute() == 0 ? "-" : after.getRatePerMinute() + "/minute",
+          after.getReply());
+    }
+  }
+
+  private void suspend(RefusalCount count, AutomationRule rule) throws QueueException {
+    String reason = ActionTransitions.reason(count.getRule(), count.getReply());
+    long until = clock.millis() + rule.duration().orElseThrow().toMillis();
+    SuspensionTarget site =
+        new SuspensionTarget(Kind.SITE, SitePattern.withoutPort(count.getSite()));
+    if (suspensions.suspend(site, AUTHOR, reason, until)) {
+      LOG.warn("suspended target=\"{}\" author={} reason=\"{}\"", site, AUTHOR, reason);
+      events.add(
+          AddClusterEvent.newBuilder()
+              .setKind(ClusterEventKind.ACTION_STARTED)
+              .setAction(rule.action().id())
+              .setSite(count.getSite())
+              .setCategory(count.getRule().getCategory())
+              .setText(reason)
+              .setUntilMillis(until)
+              .build());
+    }
+  }
+
+  /**
+   * Ends all actions that match.
+   *
+   * @param author who ends them, and why
+   * @return the actions that were in force
+   */
+  public List<ReceiverAction> end(Predicate<ReceiverAction> filter, String author)
+      throws QueueException {
+    List<ReceiverAction> ended = new ArrayList<>();
+    for (ReceiverAction action : active()) {
+      if (filter.test(action)) {
+        endAction(action.key(), author);
+        ended.add(action);
+      }
+    }
+    return ended;
+  }
+
+  private void endAction(String key, String author) throws QueueException {
+    var _ =
+        change(
+            key,
+            current ->
+                current.map(
+                    action ->
+                        action.getEndedBy().isEmpty()
+                            ? action.toBuilder().setEndedBy(author).build()
+                            : action));
+  }
+
+  private record Changed(Optional<StoredAction> before, Optional<StoredAction> after) {}
+
+  private Changed change(String key, UnaryOperator<Optional<StoredAction>> change)
+      throws QueueException {
+    List<Changed> last = new ArrayList<>();
+    entries.update(
+        AutomaticActionState.NAMESPACE,
+        key,
+        value -> {
+          Optional<StoredAction> before = value.map(AutomaticActionState::parse);
+          Optional<StoredAction> after = change.apply(before);
+          last.add(new Changed(before, after));
+          return after.map(StoredAction::toByteString);
+        });
+    return last.getLast();
+  }
+
+  /**
+   * Starts {@link #tidy} if this node leads the control group and there is something to do. Called
+   * periodically; does not block.
+   */
+  public void tidyIfLeading() {
+    if (!entries.leading()) {
+      run(windows::clear);
+      return;
+    }
+    long now = clock.millis();
+    boolean due =
+        stateMachine.current().actions().all().values().stream().anyMatch(a -> due(a, now));
+    if (due && tidying.compareAndSet(false, true)) {
+      run(
+          () -> {
+            try {
+              tidy();
+            } finally {
+              tidying.set(false);
+            }
+          });
+    }
+  }
+
+  private static boolean due(StoredAction action, long nowMillis) {
+    return !action.getEndedBy().isEmpty()
+        || !action.getReported()
+        || action.getUntilMillis() <= nowMillis;
+  }
+
+  /** Ends actions whose time is over, raises reduced rates, and adds missing events. */
+  private void tidy() throws QueueException {
+    long now = clock.millis();
+    ClusterState state = stateMachine.current();
+    for (Map.Entry<String, StoredAction> entry : state.actions().all().entrySet()) {
+      if (due(entry.getValue(), now)) {
+        var _ =
+            change(
+                entry.getKey(),
+                current -> current.map(action -> ActionTransitions.next(action, now)));
+        report(entry.getKey());
+      }
+    }
+  }
+
+  /**
+   * Adds the event for the start or end of an action, and forgets an ended action. If this node
+   * fails in between, the next leader repeats the event.
+   */
+  private void report(String key) throws QueueException {
+    Optional<StoredAction> found =
+        entries
+            .get(AutomaticActionState.NAMESPACE, key)
+            .map(row -> AutomaticActionState.parse(row.value()));
+    if (found.isEmpty()) {
+      return;
+    }
+    StoredAction action = found.get();
+    boolean ended = !action.getEndedBy().isEmpty();
+    boolean alert = action.getRule().getAction().equals(Action.ALERT.id());
+    if (!action.getReported()) {
+      events.add(ActionTransitions.event(action, ClusterEventKind.ACTION_STARTED));
+    }
+    if (ended && !alert) {
+      events.add(ActionTransitions.event(action, ClusterEventKind.ACTION_ENDED));
+    }
+    if (ended) {
+      LOG.info("automatic action ended key={} reason=\"{}\"", key, action.getEndedBy());
+      var _ = change(key, current -> current.filter(other -> other.getEndedBy().isEmpty()));
+    } else if (!action.getReported()) {
+      var _ =
+          change(key, current -> current.map(same -> same.toBuilder().setReported(true).build()));
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

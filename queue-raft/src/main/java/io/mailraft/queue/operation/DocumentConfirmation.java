@@ -1,0 +1,233 @@
+package io.mailraft.queue.operation;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.stored.StoredConfirmation;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.value.Durations;
+import io.mailraft.queue.control.ClusterDocument;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rollback of a cluster document that its author does not confirm in time. The deadline is
+ * replicated (I10). The leader of the control group rolls back.
+ *
+ * <p>The entry of the key-value store is written before the document, so a crash in between leaves
+ * an entry without effect, never a document without a deadline. A rollback first marks the entry.
+ * Therefore a confirmation is either refused, or it prevents the rollback.
+ */
+public final class DocumentConfirmation {
+  /** Author of rollbacks in the history. */
+  private static final String AUTHOR = "mailraft";
+
+  private static final Logger LOG = LoggerFactory.getLogger(DocumentConfirmation.class);
+  private static final String NAMESPACE = "cluster-document";
+  private static final String KEY = "confirmation";
+  private static final String FALLBACK_ZONE = "default";
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  private final KeyValueStore entries;
+  private final ClusterDocuments documents;
+  private final InstantSource clock;
+  private final AtomicBoolean busy = new AtomicBoolean();
+
+  /**
+   * @param clock clock of the control group
+   */
+  public DocumentConfirmation(
+      KeyValueStore entries, ClusterDocuments documents, InstantSource clock) {
+    this.entries = entries;
+    this.documents = documents;
+    this.clock = clock;
+  }
+
+  /**
+   * The current version waits for its confirmation.
+   *
+   * @param previous version that returns at the deadline
+   * @param untilMillis deadline in Unix milliseconds
+   */
+  public record Pending(long version, long previous, long untilMillis) {}
+
+  private record Entry(StoredConfirmation stored, KeyValueTable.Row row) {
+    private long untilMillis() {
+      return row.writtenMillis() + stored.getWithinMillis();
+    }
+
+    private boolean concerns(ClusterDocument document) {
+      return document.version() == stored.getVersion()
+          && sha256(document.yaml()).equals(stored.getYamlSha256());
+    }
+  }
+
+  private Optional<Entry> entry() {
+    return entries
+        .get(NAMESPACE, KEY)
+        .map(
+            row -> {
+              try {
+                return new Entry(StoredConfirmation.parseFrom(row.value()), row);
+              } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException("cannot parse the confirmation of a document", e);
+              }
+            });
+  }
+
+  /** Returns the confirmation for which the current version waits; empty if it waits for none. */
+  public Optional<Pending> pending() {
+    return entry()
+        .filter(entry -> entry.concerns(documents.present()))
+        .map(
+            entry ->
+                new Pending(
+                    entry.stored().getVersion(),
+                    entry.stored().getPrevious(),
+                    entry.untilMillis()));
+  }
+
+  /**
+   * Sets the deadline for a change that is about to be applied.
+   *
+   * @throws QueueException if another change waits for its confirmation, or if the result is
+   *     unknown
+   */
+  public void begin(ClusterDocuments.Change change, Duration within) throws QueueException {
+    StoredConfirmation stored =
+        StoredConfirmation.newBuilder()
+            .setVersion(change.expectedVersion() + 1)
+            .setPrevious(change.expectedVersion())
+            .setYamlSha256(sha256(change.yaml()))
+            .setWithinMillis(within.toMillis())
+            .build();
+    long revision = entry().map(entry -> entry.row().revision()).orElse(0L);
+    if (!write(Optional.of(stored), revision)) {
+      throw new QueueException(
+          QueueException.Reason.BUSY, "another change of the cluster document is in progress");
+    }
+  }
+
+  /**
+   * Confirms the current version.
+   *
+   * @return the version; empty if none waits for a confirmation, or if its rollback has begun
+   * @throws QueueException if the result is unknown
+   */
+  public Optional<Pending> confirm() throws QueueException {
+    Optional<Pending> pending = pending();
+    Optional<Entry> entry = entry().filter(found -> !found.stored().getRollingBack());
+    return pending.isPresent()
+            && entry.isPresent()
+            && write(Optional.empty(), entry.get().row().revision())
+        ? pending
+        : Optional.empty();
+  }
+
+  private boolean write(Optional<StoredConfirmation> value, long revision) throws QueueException {
+    return entries.write(
+        List.of(
+            new KeyValueStore.Change(
+                NAMESPACE, KEY, value.map(StoredConfirmation::toByteString), revision)));
+  }
+
+  /** Rolls back if this node leads the control group and the deadline has passed. Never blocks. */
+  public void review() {
+    if (entries.leading() && entry().isPresent() && busy.compareAndSet(false, true)) {
+      Thread.ofVirtual().name("document-confirmation").start(this::rollBackIfDue);
+    }
+  }
+
+  private void rollBackIfDue() {
+    try {
+      Optional<Entry> found = entry();
+      if (found.isEmpty()) {
+        return;
+      }
+      StoredConfirmation stored = found.get().stored();
+      if (!stored.getRollingBack() && clock.millis() < found.get().untilMillis()) {
+        return;
+      }
+      long revision = found.get().row().revision();
+      ClusterDocument present = documents.present();
+      Optional<ClusterDocument> previous = documents.version(stored.getPrevious());
+      if (!found.get().concerns(present) || previous.isEmpty()) {
+        // The document was not applied, or another one has replaced it since.
+        var _ = write(Optional.empty(), revision);
+      } else if (stored.getRollingBack()
+          || write(Optional.of(stored.toBuilder().setRollingBack(true).build()), revision)) {
+        rollBack(present, previous.get(), Duration.ofMillis(stored.getWithinMillis()));
+      }
+    } catch (QueueException e) {
+      LOG.warn("rollback of the cluster document failed, retrying: {}", e.getMessage());
+    } catch (RuntimeException e) {
+      LOG.error("rollback of the cluster document failed, retrying", e);
+    } finally {
+      busy.set(false);
+    }
+  }
+
+  private void rollBack(ClusterDocument present, ClusterDocument previous, Duration within)
+      throws QueueException {
+    ClusterDocuments.Change change =
+        new ClusterDocuments.Change(
+            present.version(),
+            previous.yaml(),
+            AUTHOR,
+            "rollback to version %d: version %d was not confirmed within %s"
+                .formatted(previous.version(), present.version(), Durations.format(within)),
+            reroutes(present, previous));
+    if (documents.replace(change, TIMEOUT).isPresent()) {
+      LOG.warn(
+          "cluster document rolled back, because it was not confirmed version={} restored={}",
+          present.version(),
+          previous.version());
+    }
+  }
+
+  /** Returns the reroutes of the previous version, and new ones for zones that it does not have. */
+  private static Map<String, String> reroutes(ClusterDocument present, ClusterDocument previous) {
+    Map<String, String> reroutes = new HashMap<>();
+    zones(present).forEach(zone -> reroutes.put(zone, FALLBACK_ZONE));
+    reroutes.keySet().removeAll(zones(previous));
+    reroutes.putAll(previous.reroutes());
+    return reroutes;
+  }
+
+  private static Set<String> zones(ClusterDocument document) {
+    try {
+      return ClusterDocumentYaml.understand(
+              document.yaml(), "cluster document " + document.version())
+          .settings()
+          .zones()
+          .keySet();
+    } catch (ConfigException e) {
+      // Mail of its zones waits until they exist again, or until it is rerouted.
+      LOG.warn("cannot parse cluster document version={}", document.version(), e);
+      return Set.of();
+    }
+  }
+
+  private static ByteString sha256(String text) {
+    try {
+      return ByteString.copyFrom(
+          MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+}

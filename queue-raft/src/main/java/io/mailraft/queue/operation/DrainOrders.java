@@ -1,0 +1,164 @@
+package io.mailraft.queue.operation;
+
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.queue.control.Assignments;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.NodeDrain;
+import io.mailraft.queue.control.NodeDrains;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/**
+ * Orders that drain nodes. A draining node gets no new claims and leads no group, but still stores
+ * mail and accepts it from clients. The order is replicated and survives restarts (I10).
+ * Thread-safe. Changes block until they are committed and this node has applied them.
+ */
+public final class DrainOrders {
+  private final KeyValueStore entries;
+  private final ControlStateMachine stateMachine;
+  private final Supplier<Optional<ClusterDocumentSettings>> document;
+  private final InstantSource clock;
+
+  /**
+   * @param document returns the current cluster document; empty until this node has read one
+   */
+  public DrainOrders(
+      KeyValueStore entries,
+      ControlStateMachine stateMachine,
+      Supplier<Optional<ClusterDocumentSettings>> document,
+      InstantSource clock) {
+    this.entries = entries;
+    this.stateMachine = stateMachine;
+    this.document = document;
+    this.clock = clock;
+  }
+
+  /**
+   * Drains a node.
+   *
+   * @param untilRestart whether the drain ends when the node starts again
+   * @param force also drain the last node that delivers for a zone
+   * @return false if the node already drains; its order is unchanged then
+   * @throws QueueException if the node is unknown, if mail of a zone would wait, or if the result
+   *     is unknown after the timeout
+   */
+  public boolean drain(
+      String node, String author, String reason, boolean untilRestart, boolean force)
+      throws QueueException {
+    NodeRecord target = known(node);
+    NodeDrain order =
+        new NodeDrain(author, reason, clock.millis(), untilRestart ? target.incarnation() : 0);
+    List<String> refusals = new ArrayList<>();
+    AtomicBoolean changed = new AtomicBoolean();
+    entries.update(
+        NodeDrains.NAMESPACE,
+        NodeDrains.KEY,
+        current -> {
+          NodeDrains before = current.map(NodeDrains::parse).orElse(NodeDrains.NONE);
+          ClusterState state = stateMachine.current().with(before);
+          boolean drains = state.drains().containsKey(node);
+          refusals.clear();
+          if (!drains && !force) {
+            refusal(state, before, node, order).ifPresent(refusals::add);
+          }
+          changed.set(!drains && refusals.isEmpty());
+          return changed.get() ? Optional.of(before.with(node, order).toValue()) : current;
+        });
+    if (!refusals.isEmpty()) {
+      throw new QueueException(Reason.INVALID, refusals.getFirst());
+    }
+    return changed.get();
+  }
+
+  /**
+   * Ends the drain of a node.
+   *
+   * @return false if the node did not drain
+   * @throws QueueException if the node is unknown or being removed, or the result is unknown after
+   *     the timeout
+   */
+  public boolean end(String node) throws QueueException {
+    ClusterState state = stateMachine.current();
+    boolean drained = state.drains().containsKey(known(node).name());
+    if (state.members().names(Member.State.REMOVING).contains(node)) {
+      throw new QueueException(
+          Reason.INVALID,
+          "node " + node + " is being removed from the cluster, so it cannot deliver again");
+    }
+    entries.update(
+        NodeDrains.NAMESPACE,
+        NodeDrains.KEY,
+        current -> {
+          NodeDrains next = current.map(NodeDrains::parse).orElse(NodeDrains.NONE).without(node);
+          return next.all().isEmpty() ? Optional.empty() : Optional.of(next.toValue());
+        });
+    return drained;
+  }
+
+  private NodeRecord known(String node) throws QueueException {
+    ClusterState state = stateMachine.current();
+    return state
+        .node(node)
+        .orElseThrow(
+            () ->
+                new QueueException(
+                    Reason.UNKNOWN,
+                    "unknown node "
+                        + node
+                        + "; the nodes are "
+                        + String.join(", ", new TreeSet<>(state.nodes().keySet()))));
+  }
+
+  /** Returns why mail would wait if a node did not deliver; empty if it would not. */
+  Optional<String> refusal(String node) {
+    NodeDrains before =
+        entries
+            .get(NodeDrains.NAMESPACE, NodeDrains.KEY)
+            .map(row -> NodeDrains.parse(row.value()))
+            .orElse(NodeDrains.NONE);
+    return refusal(stateMachine.current().with(before), before, node, new NodeDrain("", "", 0, 0));
+  }
+
+  private Optional<String> refusal(
+      ClusterState state, NodeDrains before, String node, NodeDrain order) {
+    Optional<ClusterDocumentSettings> settings = document.get();
+    if (settings.isEmpty()) {
+      return Optional.of("this node has not read the cluster document yet; try again");
+    }
+    List<String> zones =
+        unservedZones(
+            Assignments.of(state, settings.get()),
+            Assignments.of(state.with(before.with(node, order)), settings.get()));
+    return zones.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "no other live node delivers for "
+                + (zones.size() == 1 ? "zone " : "zones ")
+                + String.join(", ", zones)
+                + ", so this mail would wait; start another node that owns an address of the zone,"
+                + " or use --force");
+  }
+
+  /** Returns the zones that a node serves before a change, and none after it. */
+  static List<String> unservedZones(Assignments before, Assignments after) {
+    Map<String, List<Assignments.Share>> next = after.zones();
+    return before.zones().entrySet().stream()
+        .filter(zone -> !zone.getValue().isEmpty())
+        .map(Map.Entry::getKey)
+        .filter(zone -> next.getOrDefault(zone, List.of()).isEmpty())
+        .sorted()
+        .toList();
+  }
+}

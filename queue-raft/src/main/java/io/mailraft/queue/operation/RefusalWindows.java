@@ -1,0 +1,168 @@
+package io.mailraft.queue.operation;
+
+import io.mailraft.api.actions.RefusalCount;
+import io.mailraft.config.receiver.AutomationRule;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+
+/**
+ * Refusals of the last time in the whole cluster, for each rule and receiver. Only the leader of
+ * the control group counts. A new leader starts from zero, because a receiver that still refuses
+ * mail soon reaches the limit again. Not thread-safe.
+ */
+final class RefusalWindows {
+  /** Maximum number of receivers; the one without refusals for the longest time is dropped. */
+  private final int windowsMax;
+
+  /** Heap of the node for each receiver: 32 times its window and its share of the mailboxes. */
+  private static final int HEAP_PER_WINDOW = 48 << 10;
+
+  /** Parts into which the time of a rule is divided. */
+  private static final int PARTS = 20;
+
+  /**
+   * Time after an action in which refusals do not count. They are replies to mail that was sent
+   * before.
+   */
+  static final Duration SETTLING = Duration.ofSeconds(2);
+
+  private final Map<RefusalCount, Window> windows =
+      new LinkedHashMap<>(16, 0.75f, true) {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<RefusalCount, Window> eldest) {
+          return size() > windowsMax;
+        }
+      };
+
+  /** Remembered mailboxes for each possible receiver; the one that was counted first is dropped. */
+  private static final int MAILBOXES_PER_WINDOW = 5;
+
+  /** Has the number of its window, because a reference would keep a dropped one in memory. */
+  private record Mailbox(long window, long hash) {}
+
+  private long lastWindow;
+
+  /** Time at which each mailbox was counted. */
+  private final SequencedMap<Mailbox, Long> counted = new LinkedHashMap<>();
+
+  /** Part of the mail that must be refused before the rate is reduced. */
+  private static final double SLOWING_PART = 0.1;
+
+  private record Part(long startNanos, int refusals) {}
+
+  /** Mail of one node to the receiver, per minute. */
+  private record Traffic(int sent, int accepted) {}
+
+  private final class Window {
+    private final long number = ++lastWindow;
+    private final ArrayDeque<Part> parts = new ArrayDeque<>();
+    private final Map<Integer, Traffic> traffic = new HashMap<>();
+    private long refusals;
+    private Optional<Long> settledNanos = Optional.empty();
+  }
+
+  /**
+   * A receiver that has refused as much mail as a rule allows.
+   *
+   * @param count the last report, with the refusals and the traffic of all nodes
+   */
+  record Reached(RefusalCount count) {}
+
+  /**
+   * @param heapBytes size of the heap, of which the counts use at most 1/32
+   */
+  RefusalWindows(long heapBytes) {
+    this.windowsMax = Math.clamp(heapBytes / HEAP_PER_WINDOW, 1, 20_000);
+  }
+
+  /**
+   * Adds refusals.
+   *
+   * @param node number of the node that reports them
+   * @return present if the number of the rule is reached; the count then starts again
+   */
+  Optional<Reached> add(int node, RefusalCount count, long nowNanos) {
+    Window window = windows.computeIfAbsent(RefusalReporter.key(count), key -> new Window());
+    if (window.settledNanos.isPresent() && nowNanos - window.settledNanos.get() < 0) {
+      return Optional.empty();
+    }
+    long withinNanos = Duration.ofMillis(count.getRule().getWithinMillis()).toNanos();
+    while (!window.parts.isEmpty()
+        && nowNanos - window.parts.getFirst().startNanos() > withinNanos) {
+      window.refusals -= window.parts.removeFirst().refusals();
+    }
+    int refusals = count.getRefusals();
+    for (long hash : count.getMailboxesList()) {
+      refusals += isNew(new Mailbox(window.number, hash), withinNanos, nowNanos) ? 1 : 0;
+    }
+    Part last = window.parts.peekLast();
+    if (last != null && nowNanos - last.startNanos() < withinNanos / PARTS) {
+      window.parts.removeLast();
+      window.parts.add(new Part(last.startNanos(), last.refusals() + refusals));
+    } else {
+      window.parts.add(new Part(nowNanos, refusals));
+    }
+    window.refusals += refusals;
+    window.traffic.put(node, new Traffic(count.getSentPerMinute(), count.getAcceptedPerMinute()));
+    if (window.refusals < count.getRule().getTimes() || isRare(window, count)) {
+      return Optional.empty();
+    }
+    RefusalCount total =
+        count.toBuilder()
+            .clearMailboxes()
+            .setRefusals((int) Math.min(Integer.MAX_VALUE, window.refusals))
+            .setSentPerMinute(sum(window, true))
+            .setAcceptedPerMinute(sum(window, false))
+            .build();
+    window.parts.clear();
+    window.traffic.clear();
+    window.refusals = 0;
+    window.settledNanos = Optional.of(nowNanos + SETTLING.toNanos());
+    return Optional.of(new Reached(total));
+  }
+
+  /** Remembers a mailbox. Returns false if it was counted within the time of the rule. */
+  private boolean isNew(Mailbox mailbox, long withinNanos, long nowNanos) {
+    Long before = counted.get(mailbox);
+    if (before != null && nowNanos - before <= withinNanos) {
+      return false;
+    }
+    counted.putLast(mailbox, nowNanos);
+    if (counted.size() > MAILBOXES_PER_WINDOW * windowsMax) {
+      counted.pollFirstEntry();
+    }
+    return true;
+  }
+
+  /**
+   * Returns whether the receiver accepts nearly all mail although it limits the rate. Less mail
+   * would then arrive if the zone sent less.
+   */
+  private static boolean isRare(Window window, RefusalCount count) {
+    double minutes =
+        Math.min(1, Duration.ofMillis(count.getRule().getWithinMillis()).toMillis() / 60_000.0);
+    return count.getRule().getAction().equals(AutomationRule.Action.SLOW_DOWN.id())
+        && window.refusals < SLOWING_PART * minutes * sum(window, true);
+  }
+
+  private static int sum(Window window, boolean sent) {
+    long sum =
+        window.traffic.values().stream()
+            .mapToLong(traffic -> sent ? traffic.sent() : traffic.accepted())
+            .sum();
+    return (int) Math.min(Integer.MAX_VALUE, sum);
+  }
+
+  /** Forgets everything, because this node does not lead the control group. */
+  void clear() {
+    windows.clear();
+    counted.clear();
+  }
+}

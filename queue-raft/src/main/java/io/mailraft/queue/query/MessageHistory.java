@@ -1,0 +1,353 @@
+package io.mailraft.queue.query;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.queue.model.EventPage;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageEvent;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessagePage;
+import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.replica.EventCursor;
+import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.shard.TimelineReader;
+import io.mailraft.queue.shard.TimelineReader.Position;
+import io.mailraft.queue.shard.TimelineReader.Range;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Read access to the history of all messages in the cluster: timelines, search and event stream.
+ * Reads this node's replicas.
+ *
+ * <p>An ended message is found as long as its timeline is stored. Thread-safe. Each call reads a
+ * bounded number of rows from disk.
+ */
+public final class MessageHistory {
+  /** Maximum number of rows of one page. */
+  public static final int PAGE_MAX = 1000;
+
+  /** Size of the rows at which a page of the event stream ends. Each reader holds one page. */
+  private static final int STREAM_PAGE_BYTES_MAX = 256 << 10;
+
+  private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(10);
+
+  private final NodeReplicas replicas;
+  private final QueueBrowser browser;
+  private final OwnerFilter filter;
+
+  /**
+   * @param filter selection of the messages that the caller may access
+   */
+  public MessageHistory(NodeReplicas replicas, QueueBrowser browser, OwnerFilter filter) {
+    this.replicas = replicas;
+    this.browser = browser;
+    this.filter = filter;
+  }
+
+  /**
+   * Returns a message, open or ended. If the message was accepted within the last seconds, this
+   * method waits until this replica has applied it.
+   */
+  public Optional<MessageSummary> message(MessageId id) {
+    Optional<MessageSummary> kept = find(id);
+    if (kept.isEmpty()) {
+      // Waits for the message. It may have ended during the wait, so the result is not used.
+      var _ = browser.message(id);
+      return find(id);
+    }
+    return kept;
+  }
+
+  private Optional<MessageSummary> find(MessageId id) {
+    return id.shard() < replicas.shards().size() ? find(shard(id.shard()), id) : Optional.empty();
+  }
+
+  Optional<MessageSummary> find(TimelineReader shard, MessageId id) {
+    return stored(shard, id).map(stored -> summary(id, stored));
+  }
+
+  private Optional<StoredMessage> stored(TimelineReader shard, MessageId id) {
+    return shard.message(id).filter(message -> filter.includes(message.getEnvelope()));
+  }
+
+  private static MessageSummary summary(MessageId id, StoredMessage message) {
+    return new MessageSummary(
+        id,
+        message.getEnvelope(),
+        message.getBodyBytes(),
+        message.getRecipients(),
+        message.getEndedMillis() == 0
+            ? OptionalLong.empty()
+            : OptionalLong.of(message.getEndedMillis()));
+  }
+
+  /**
+   * Returns deliveries of a message by sequence number.
+   *
+   * @param fromSeq first sequence number
+   * @param limit maximum number of deliveries, 1 to {@link #PAGE_MAX}
+   */
+  public List<ListedDelivery> deliveries(MessageId id, int fromSeq, int limit) {
+    return browser.deliveries(id, fromSeq, limit);
+  }
+
+  /**
+   * Returns events of a message in timeline order.
+   *
+   * @param after {@link MessageEvent#position} of the last known event; empty to begin with the
+   *     first
+   * @param limit maximum number of events, 1 to {@link #PAGE_MAX}
+   * @throws IllegalArgumentException if {@code after} has another format
+   */
+  public EventPage events(MessageId id, String after, int limit) {
+    Position from = after.isEmpty() ? Position.START : EventCursor.parse(after).of(0);
+    if (id.shard() >= replicas.shards().size()) {
+      return new EventPage(List.of(), Optional.empty());
+    }
+    TimelineReader shard = shard(id.shard());
+    Optional<StoredMessage> stored = stored(shard, id);
+    if (stored.isEmpty()) {
+      return new EventPage(List.of(), Optional.empty());
+    }
+    MessageSummary message = summary(id, stored.get());
+    List<TimelineReader.Event> found = shard.events(id, stored.get(), from, limit);
+    shard.prefetchRecipients(found);
+    Map<Integer, String> recipients = new HashMap<>();
+    List<MessageEvent> events =
+        found.stream()
+            .map(
+                event ->
+                    event(
+                        message,
+                        event,
+                        seq -> recipients.computeIfAbsent(seq, to -> shard.recipient(id, to))))
+            .toList();
+    return new EventPage(
+        events,
+        events.size() < limit ? Optional.empty() : Optional.of(events.getLast().position()));
+  }
+
+  private static MessageEvent event(
+      MessageSummary message, TimelineReader.Event event, IntFunction<String> recipients) {
+    return new MessageEvent(
+        message,
+        EventCursor.format(event.position()),
+        event.details().getSeq() == 0 ? "" : recipients.apply(event.details().getSeq()),
+        event.details());
+  }
+
+  private static MessageEvent clusterEvent(TimelineReader.Event event) {
+    MessageSummary none =
+        new MessageSummary(
+            MessageId.CLUSTER, Envelope.getDefaultInstance(), 0, 0, OptionalLong.empty());
+    return new MessageEvent(none, EventCursor.format(event.position()), "", event.details());
+  }
+
+  /**
+   * Returns a page of matching messages, newest first.
+   *
+   * @param start {@link MessagePage#next} of the previous page; empty for the first page
+   * @param limit maximum number of messages, 1 to {@link #PAGE_MAX}
+   */
+  public MessagePage search(MessageQuery query, Optional<MessageId> start, int limit) {
+    List<TimelineReader> shards = new ArrayList<>();
+    for (int number = 0; number < replicas.shards().size(); number++) {
+      shards.add(shard(number));
+    }
+    return new MessageSearch(this, shards, query, limit).page(start);
+  }
+
+  /** Returns the cursor after the last event that this node has applied. */
+  public EventCursor now() {
+    return new EventCursor(
+        replicas.shards().stream()
+            .map(shard -> new Position(group(shard.number()).applied().index() + 1, -1))
+            .toList());
+  }
+
+  /**
+   * Returns a page of the event stream, as far as this node has applied it.
+   *
+   * @param after cursor of the last known event
+   * @param limit maximum number of events
+   * @param first number of the shard to begin with. Callers rotate this number. Otherwise a slow
+   *     reader would read only events of one busy shard
+   */
+  StreamPage stream(EventCursor after, int limit, int first) {
+    return stream(after, Optional.empty(), limit, first);
+  }
+
+  private StreamPage stream(EventCursor after, Optional<EventCursor> end, int limit, int first) {
+    List<StreamPage.Item> items = new ArrayList<>();
+    EventCursor cursor = after;
+    boolean gap = false;
+    int remaining = limit;
+    int bytes = 0;
+    int shards = replicas.shards().size();
+    for (int i = 0; i < shards && remaining > 0; i++) {
+      int number = (first + i) % shards;
+      TimelineReader shard = shard(number);
+      Position last = end.map(cursors -> cursors.of(number)).orElse(Position.END);
+      Range range = shard.readStream(cursor.of(number), last, remaining);
+      gap |= range.gap();
+      remaining -= range.references().size();
+      List<StreamEvent> events = read(shard, range.references());
+      for (StreamEvent read : events) {
+        MessageId id = read.reference().message();
+        cursor = cursor.with(number, read.reference().position());
+        if (read.excluded()) {
+          continue;
+        }
+        if (read.event().isPresent()) {
+          TimelineReader.Event event = read.event().get();
+          MessageEvent listed =
+              id.equals(MessageId.CLUSTER)
+                  ? clusterEvent(event)
+                  : event(
+                      summary(id, read.message().orElseThrow()),
+                      event,
+                      seq -> shard.recipient(id, seq));
+          items.add(new StreamPage.Item(listed, number, cursor));
+          bytes +=
+              listed.message().envelope().getSerializedSize() + listed.what().getSerializedSize();
+          if (bytes >= STREAM_PAGE_BYTES_MAX) {
+            return new StreamPage(items, cursor, gap, false);
+          }
+        } else if (!id.equals(MessageId.CLUSTER)) {
+          // The timeline was deleted before the row of the event stream.
+          gap = true;
+        }
+      }
+      cursor = cursor.with(number, range.end());
+    }
+    return new StreamPage(items, cursor, gap, false);
+  }
+
+  /**
+   * Event of the stream.
+   *
+   * @param excluded whether the caller may not access the event
+   */
+  private record StreamEvent(
+      TimelineReader.EventRef reference,
+      boolean excluded,
+      Optional<StoredMessage> message,
+      Optional<TimelineReader.Event> event) {}
+
+  private List<StreamEvent> read(TimelineReader shard, List<TimelineReader.EventRef> references) {
+    shard.prefetch(references);
+    Map<MessageId, Optional<StoredMessage>> messages = new HashMap<>();
+    List<StreamEvent> events = new ArrayList<>(references.size());
+    for (TimelineReader.EventRef reference : references) {
+      if (reference.message().equals(MessageId.CLUSTER)) {
+        boolean excluded = !filter.includes(Envelope.getDefaultInstance());
+        events.add(
+            new StreamEvent(
+                reference,
+                excluded,
+                Optional.empty(),
+                excluded ? Optional.empty() : shard.clusterEvent(reference)));
+        continue;
+      }
+      Optional<StoredMessage> message =
+          messages.computeIfAbsent(reference.message(), shard::message);
+      boolean excluded = message.filter(found -> !filter.includes(found.getEnvelope())).isPresent();
+      events.add(
+          new StreamEvent(
+              reference,
+              excluded,
+              message,
+              excluded
+                  ? Optional.empty()
+                  : message.flatMap(found -> shard.event(reference, found))));
+    }
+    shard.prefetchRecipients(events.stream().flatMap(read -> read.event().stream()).toList());
+    return events;
+  }
+
+  /**
+   * Returns the cursor before the events from a time on. The times are those of the leaders that
+   * wrote the events.
+   */
+  public EventCursor at(Instant time) {
+    EventCursor now = now();
+    for (int number = 0; number < replicas.shards().size(); number++) {
+      Optional<Position> position = shard(number).positionAt(time.toEpochMilli());
+      if (position.isPresent()) {
+        now = now.with(number, position.get());
+      }
+    }
+    return now;
+  }
+
+  /**
+   * Returns the time before which events were deleted from the event stream; empty if none were
+   * deleted.
+   */
+  public Optional<Instant> deletedUntil() {
+    return IntStream.range(0, replicas.shards().size())
+        .mapToObj(number -> shard(number).deletedUntilMillis())
+        .flatMapToLong(OptionalLong::stream)
+        .boxed()
+        .max(Long::compare)
+        .map(Instant::ofEpochMilli);
+  }
+
+  /**
+   * Returns a page of the events between two cursors. The last page is empty. If this node has not
+   * applied the events yet, this method waits for them.
+   *
+   * @param after cursor before the first event, or {@link StreamPage#end} of the previous page
+   * @param end cursor after the last event
+   * @param limit maximum number of events
+   * @throws QueueException if this node does not apply the events in time
+   */
+  public StreamPage between(EventCursor after, EventCursor end, int limit)
+      throws QueueException, InterruptedException {
+    for (int number = 0; number < replicas.shards().size(); number++) {
+      if (end.of(number).compareTo(after.of(number)) > 0) {
+        awaitApplied(number, end.of(number).index());
+      }
+    }
+    return stream(after, Optional.of(end), limit, 0);
+  }
+
+  private void awaitApplied(int shard, long index) throws QueueException, InterruptedException {
+    try {
+      var _ = group(shard).awaitApplied(index).get(APPLY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new QueueException(
+          QueueException.Reason.BUSY,
+          "shard " + shard + " has not applied its log up to index " + index,
+          e);
+    }
+  }
+
+  /** Returns a reader of the event stream that starts after a cursor and waits for new events. */
+  public EventStream follow(EventCursor after) {
+    return new EventStream(this, replicas.shardGroups(), after);
+  }
+
+  private TimelineReader shard(int number) {
+    return new TimelineReader(browser.view(number));
+  }
+
+  private RaftGroupHandle group(int shard) {
+    return replicas.groups().get(shard + 1);
+  }
+}

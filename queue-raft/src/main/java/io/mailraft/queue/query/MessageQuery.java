@@ -1,0 +1,143 @@
+package io.mailraft.queue.query;
+
+import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.shard.TimelineReader;
+import io.mailraft.queue.shard.TimelineReader.Source;
+import io.mailraft.queue.shard.row.SubjectWords;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Search conditions for messages. A message matches if it has the sender, tag and words, and if one
+ * of its deliveries has the recipient, zone and state together. ASCII letters are compared without
+ * regard to case.
+ *
+ * @param recipient an address, or @ and a domain
+ * @param sender envelope sender; an empty string for the null sender
+ * @param tag one tag of the message
+ * @param subjectWords words that the subject contains in any order, from {@link SubjectWords}
+ * @param zone zone of a delivery
+ * @param state state of a delivery
+ * @param fromMillis earliest time of acceptance, inclusive
+ * @param toMillis latest time of acceptance, exclusive
+ */
+public record MessageQuery(
+    Optional<String> recipient,
+    Optional<String> sender,
+    Optional<String> tag,
+    List<String> subjectWords,
+    Optional<String> zone,
+    Optional<State> state,
+    long fromMillis,
+    long toMillis) {
+
+  /** Upper bound, exclusive, of the times in message ids. */
+  public static final long MILLIS_END = (1L << 44) - 1;
+
+  /** Query that matches all messages. */
+  public static final MessageQuery ALL =
+      new MessageQuery(
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          List.of(),
+          Optional.empty(),
+          Optional.empty(),
+          0,
+          MILLIS_END);
+
+  public MessageQuery {
+    subjectWords = List.copyOf(subjectWords);
+  }
+
+  /** State of a delivery. */
+  public enum State {
+    QUEUED,
+    CLAIMED,
+    DEFERRED,
+    HELD,
+    DELIVERED,
+    BOUNCED,
+    EXPIRED,
+    CANCELLED;
+
+    /** Returns the state of a listed delivery. */
+    public static State of(ListedDelivery listed) {
+      return of(listed.delivery().getState(), listed.claimed());
+    }
+
+    private static State of(DeliveryState stored, boolean claimed) {
+      return switch (stored) {
+        case QUEUED -> claimed ? CLAIMED : QUEUED;
+        case DELIVERY_DEFERRED -> DEFERRED;
+        case HELD -> HELD;
+        case END_DELIVERED -> DELIVERED;
+        case END_BOUNCED -> BOUNCED;
+        case END_EXPIRED -> EXPIRED;
+        case END_CANCELLED -> CANCELLED;
+        case DELIVERY_STATE_UNSPECIFIED, UNRECOGNIZED ->
+            throw new IllegalArgumentException("unknown delivery state " + stored);
+      };
+    }
+
+    boolean open() {
+      return compareTo(DELIVERED) < 0;
+    }
+  }
+
+  /** Returns the most selective indexes for this query. */
+  List<Source> sources() {
+    if (recipient.isPresent() && !recipient.get().startsWith("@")) {
+      return List.of(new Source.Recipient(recipient.get()));
+    }
+    if (tag.isPresent()) {
+      return List.of(new Source.Tag(tag.get()));
+    }
+    if (!subjectWords.isEmpty()) {
+      // Long words are rare.
+      return List.of(
+          new Source.SubjectWord(
+              Collections.max(subjectWords, Comparator.comparingInt(String::length))));
+    }
+    if (sender.isPresent()) {
+      return List.of(new Source.Sender(sender.get()));
+    }
+    return state.filter(State::open).isPresent()
+        ? List.of(new Source.Open())
+        : List.of(new Source.Open(), new Source.Ended());
+  }
+
+  boolean hasDeliveryConditions() {
+    return recipient.isPresent() || zone.isPresent() || state.isPresent();
+  }
+
+  boolean matches(MessageSummary message) {
+    return sender
+            .filter(wanted -> !TimelineReader.same(wanted, message.envelope().getSender()))
+            .isEmpty()
+        && tag.filter(
+                wanted ->
+                    message.envelope().getTagsList().stream()
+                        .noneMatch(each -> TimelineReader.same(wanted, each)))
+            .isEmpty()
+        && SubjectWords.contains(message.envelope(), subjectWords);
+  }
+
+  boolean matches(ListedDelivery listed) {
+    StoredDelivery row = listed.delivery();
+    return recipient.filter(wanted -> !isTo(row, wanted)).isEmpty()
+        && zone.filter(wanted -> !wanted.equals(row.getZone())).isEmpty()
+        && state.filter(wanted -> wanted != State.of(listed)).isEmpty();
+  }
+
+  private static boolean isTo(StoredDelivery row, String wanted) {
+    return wanted.startsWith("@")
+        ? TimelineReader.same(row.getDomain(), wanted.substring(1))
+        : TimelineReader.same(row.getAddress(), wanted);
+  }
+}

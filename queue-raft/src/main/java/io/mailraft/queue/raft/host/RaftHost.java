@@ -1,0 +1,883 @@
+package io.mailraft.queue.raft.host;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mailraft.api.member.RegistrationResponse;
+import io.mailraft.api.member.Storage;
+import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.GroupMetrics;
+import io.mailraft.queue.raft.GroupSpec;
+import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.raft.RaftHostSettings;
+import io.mailraft.queue.raft.auth.JoinService;
+import io.mailraft.queue.raft.auth.NodeAdmission;
+import io.mailraft.queue.raft.auth.PeerAuthentication;
+import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.queue.raft.auth.RaftPortFilter;
+import io.mailraft.queue.raft.auth.SecretCredentials;
+import io.mailraft.queue.raft.group.CommittedIndexFile;
+import io.mailraft.queue.raft.group.GroupFiles;
+import io.mailraft.queue.raft.group.GroupReplica;
+import io.mailraft.queue.raft.group.LogMetrics;
+import io.mailraft.queue.raft.group.RecordFilter;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.queue.raft.member.RemovedNodeException;
+import io.mailraft.queue.raft.member.StorageMembership;
+import io.mailraft.queue.raft.member.StorageRegistration;
+import io.mailraft.queue.raft.member.StorageRegistry;
+import io.mailraft.queue.raft.ratis.IncomingSnapshots;
+import io.mailraft.queue.raft.ratis.LogAppenders;
+import io.mailraft.queue.raft.ratis.PeerConnections;
+import io.mailraft.queue.raft.ratis.RaftPortConnections;
+import io.mailraft.queue.raft.ratis.RatisProperties;
+import io.mailraft.queue.raft.ratis.RatisVersion;
+import io.mailraft.queue.raft.ratis.UnappliedBacklog;
+import io.mailraft.queue.raft.ratis.VoteFile;
+import io.mailraft.queue.store.RocksMemory;
+import io.mailraft.queue.store.StoreException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Raft groups of one node, behind one port. */
+public final class RaftHost implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
+  /**
+   * Interval at which committed indexes are saved. If a log loses entries of a shorter time at its
+   * end in a crash, the loss is not detected.
+   */
+  private static final Duration INDEX_INTERVAL = Duration.ofSeconds(1);
+
+  /** Interval at which a node without a leader asks whether it is still a member. */
+  private static final Duration MEMBERSHIP_CHECK = Duration.ofSeconds(5);
+
+  /** Time after which a node that has left a group, but not the cluster, is restarted. */
+  private static final Duration REMOVAL_MAX = Duration.ofMinutes(1);
+
+  /** Storage whose groups are open, and the connections that they use. */
+  private record OpenStorage(StorageMembership membership, PeerConnections channels) {}
+
+  /** Maximum number of groups: the control group and 256 shards. */
+  private static final int GROUPS_MAX = 257;
+
+  private final RaftHostSettings settings;
+  private final CurrentMembers members;
+  private final boolean catchingUp;
+  private final RocksMemory memory;
+  private final Optional<PeerCertificates> certificates;
+  private final JoinService joins = new JoinService();
+  private final LogAppenders appenders = new LogAppenders();
+  private final RaftProperties properties;
+  private final UnaryOperator<NettyServerBuilder> services;
+  private final ClientId client = ClientId.randomId();
+  private final AtomicLong calls = new AtomicLong();
+  private final RaftPortConnections connections;
+  private final List<Consumer<Throwable>> listeners = new ArrayList<>();
+  private final RaftMaintenance maintenance = new RaftMaintenance();
+  private final Semaphore memberChanges = new Semaphore(0);
+  private final UnappliedBacklog.Room room = UnappliedBacklog.Room.ofHeap();
+
+  /** Groups by name, in the order in which they were added. Replaced when a group is added. */
+  private volatile Map<String, GroupReplica> replicas = Map.of();
+
+  private Runnable beforeOpen = () -> {};
+  private ObjLongConsumer<String> commitObserver = (group, nanos) -> {};
+  private RecordFilter gate = (record, level) -> record;
+  private volatile @Nullable OpenStorage storage;
+  private volatile @Nullable Throwable failure;
+  private @Nullable RaftServer server;
+  private @Nullable Thread registrationThread;
+  private boolean closed;
+
+  /**
+   * Prepares the host of a cluster whose members do not change. Opens no port, and reads only the
+   * certificates.
+   *
+   * @param groups groups of this node
+   * @param services adds further gRPC services to the Raft port
+   * @throws IllegalArgumentException if a setting is unsafe or invalid
+   * @throws StoreException if the certificates cannot be used
+   */
+  public RaftHost(
+      RaftHostSettings settings,
+      List<GroupSpec> groups,
+      UnaryOperator<NettyServerBuilder> services) {
+    this(settings, CurrentMembers.of(settings), groups, services, false);
+  }
+
+  /**
+   * Prepares the host. Opens no port, and reads only the certificates.
+   *
+   * @param members members of the cluster; closed with this host
+   * @param groups groups of this node
+   * @param services adds further gRPC services to the Raft port
+   * @throws IllegalArgumentException if a setting is unsafe or invalid
+   */
+  public RaftHost(
+      RaftHostSettings settings,
+      CurrentMembers members,
+      List<GroupSpec> groups,
+      UnaryOperator<NettyServerBuilder> services) {
+    this(settings, members, groups, services, false);
+  }
+
+  /**
+   * Prepares the host.
+   *
+   * @param catchingUp whether this node only follows: it neither votes nor stands for election
+   */
+  RaftHost(
+      RaftHostSettings settings,
+      CurrentMembers members,
+      List<GroupSpec> groups,
+      UnaryOperator<NettyServerBuilder> services,
+      boolean catchingUp) {
+    this.settings = settings;
+    this.members = members;
+    this.catchingUp = catchingUp;
+    this.services = services;
+    this.certificates = settings.tls().map(PeerCertificates::open);
+    certificates.filter(PeerCertificates::issued).ifPresent(issued -> issued.restrictTo(members));
+    // A node that catches up gets the number of groups from the other nodes.
+    this.connections = new RaftPortConnections(catchingUp ? GROUPS_MAX : groups.size());
+    this.properties = RatisProperties.of(settings);
+    RatisVersion.check();
+    SecretCredentials.register();
+    if (catchingUp) {
+      RatisProperties.disableElections(properties);
+    }
+    this.memory = new RocksMemory(settings.memoryBytes());
+    groups.forEach(this::add);
+  }
+
+  /**
+   * Adds a group. Groups that are added before the start are opened with the others. Later ones are
+   * opened by {@link #open(String)}.
+   *
+   * @return this node's replica of the group
+   */
+  public RaftGroupHandle addGroup(GroupSpec group) {
+    return add(group);
+  }
+
+  private synchronized GroupReplica add(GroupSpec group) {
+    GroupReplica replica =
+        new GroupReplica(
+            group,
+            id(settings.cluster(), group.name()),
+            settings,
+            memory,
+            room,
+            this::onFailed,
+            this::onClosed);
+    replica.onCommitted(commitObserver);
+    replica.onPropose(gate);
+    Map<String, GroupReplica> next = new LinkedHashMap<>(replicas);
+    if (next.put(group.name(), replica) != null) {
+      throw new IllegalArgumentException("duplicate group " + group.name());
+    }
+    replicas = Collections.unmodifiableMap(next);
+    return replica;
+  }
+
+  /**
+   * Returns the id of a group. It depends on the cluster, so a node with a wrong peer address
+   * cannot join the group of another cluster.
+   */
+  static RaftGroupId id(String cluster, String group) {
+    return RaftGroupId.valueOf(
+        UUID.nameUUIDFromBytes(("mailraft/" + cluster + "/" + group).getBytes(UTF_8)));
+  }
+
+  /**
+   * Opens the Raft port, the logs and the databases. If this storage is a member, they are open
+   * when this method returns. Otherwise they are opened after enough other nodes have registered
+   * the storage ({@link StorageRegistration}).
+   *
+   * @throws IOException if the start fails; the host is closed then, and the message says what to
+   *     do
+   */
+  public synchronized void start() throws IOException {
+    try {
+      StorageMembership membership = listen();
+      switch (membership.state()) {
+        case MEMBER -> {
+          registration(membership).announce();
+          open(membership);
+        }
+        case NEW -> {
+          if (StorageRegistration.requiredNodes(members.addresses().size()) == 0) {
+            membership.setState(StorageMembership.State.MEMBER);
+            open(membership);
+          }
+        }
+        case REJOINING ->
+            throw new StoreException(
+                settings.directory()
+                    + " does not have all data of the other nodes yet; run \"mailraft node rejoin\""
+                    + " again");
+      }
+      registrationThread =
+          Thread.ofVirtual()
+              .name("admission")
+              .start(() -> registerStorage(membership, membership.groups().isEmpty()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      close();
+      throw new IOException("the start of node " + settings.node() + " was interrupted", e);
+    } catch (RemovedNodeException e) {
+      close();
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      close();
+      throw StartupErrors.describe(settings, e);
+    }
+  }
+
+  private StorageMembership listen() throws IOException {
+    if (server != null || closed) {
+      throw new IllegalStateException("the host is already started or closed");
+    }
+    // Without this call, Ratis ends the process if it cannot open the port, instead of throwing an
+    // exception.
+    ExitUtils.disableSystemExit();
+    if (certificates.isEmpty() && !settings.address().isLoopback()) {
+      throw new StoreException(
+          "the address is beyond loopback, where connections between nodes need TLS, and this node"
+              + " has no certificate; set cluster.tls, or restore DATA/certificates");
+    }
+    PrivateFiles.createDirectories(settings.directory());
+    StorageMembership membership = StorageMembership.open(settings.directory());
+    Set<String> registered = new HashSet<>(membership.peers().keySet());
+    registered.add(settings.node());
+    MemberList list = members.list();
+    for (GroupReplica replica : replicas.values()) {
+      if (list.version() == 0) {
+        Set<String> nodes = names(list.firstMembers(replica.name()));
+        GroupFiles.checkNodes(
+            directory(replica),
+            nodes,
+            nodes.equals(settings.peers().keySet()) ? registered : nodes);
+      } else {
+        GroupFiles.checkMembers(directory(replica), list);
+      }
+    }
+    PeerAuthentication authentication =
+        PeerAuthentication.of(settings, members, connections, joins);
+    RaftServer builtServer = build(membership, authentication);
+    server = builtServer;
+    builtServer.start();
+    authentication.listening();
+    RatisProperties.setStorageDirectory(properties, settings.directory());
+    return membership;
+  }
+
+  private static Set<String> names(List<Member> nodes) {
+    return nodes.stream().map(Member::name).collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Returns whether this node has a replica of a group, or is to have one. */
+  private boolean isPlaced(GroupReplica replica, StorageMembership membership) {
+    String node = settings.node();
+    return membership.groups().contains(replica.name())
+        || members.list().hasReplica(node, replica.name())
+        || members.list().replicas(replica.name()).contains(node);
+  }
+
+  /** Returns the open groups. */
+  private List<GroupReplica> opened() {
+    return replicas.values().stream().filter(replica -> replica.division().isPresent()).toList();
+  }
+
+  /** Opens the groups of which this node has a replica. */
+  private synchronized void open(StorageMembership membership) throws IOException {
+    RaftServer raftServer = server;
+    if (closed || raftServer == null) {
+      return;
+    }
+    members.saveFirst();
+    beforeOpen.run();
+    Map<String, Path> votes = new TreeMap<>();
+    replicas.values().forEach(replica -> votes.put(replica.name(), voteFile(replica)));
+    membership.checkGroups(votes);
+    for (GroupReplica replica : replicas.values()) {
+      GroupFiles.check(directory(replica));
+    }
+    PeerConnections channels = new PeerConnections(raftServer, members);
+    channels.addAddresses();
+    List<GroupReplica> placed =
+        replicas.values().stream().filter(replica -> isPlaced(replica, membership)).toList();
+    for (GroupReplica replica : placed) {
+      open(raftServer, replica);
+    }
+    membership.addGroups(placed.stream().map(GroupReplica::name).collect(Collectors.toSet()));
+    maintenance.schedule(INDEX_INTERVAL, this::saveCommittedIndexes);
+    maintenance.schedule(
+        IncomingSnapshots.STALLED,
+        () ->
+            opened()
+                .forEach(replica -> replica.machine().getStateMachineStorage().deleteAborted()));
+    maintenance.schedule(Duration.ofMinutes(1), () -> opened().forEach(GroupReplica::everyMinute));
+    maintenance.scheduleElectionTasks(raftServer, channels, settings, this::opened, catchingUp);
+    storage = new OpenStorage(membership, channels);
+  }
+
+  /**
+   * Sets an action that runs before the groups are opened. The members of the cluster are known
+   * then. Call this method before the start.
+   */
+  public synchronized void beforeOpen(Runnable action) {
+    beforeOpen = action;
+  }
+
+  /** Returns whether the groups of the start are open. */
+  public boolean isOpen() {
+    return storage != null;
+  }
+
+  /** Returns whether this node has a replica of a group, which is open. */
+  public boolean isOpen(String group) {
+    return replica(group).division().isPresent();
+  }
+
+  /**
+   * Opens a group after the start, because it is new, or because this node gets a replica of it.
+   * All first members of a new group open it. They elect a leader as soon as a majority has done
+   * so.
+   *
+   * <p>The nodes that have not opened the group yet have no entries and no votes in it. Until it
+   * has a leader, the members of the cluster must not change. Otherwise, two nodes could begin with
+   * different members, and have two majorities.
+   *
+   * @return false if this host is closed, or the group cannot be opened. The listeners of {@link
+   *     #onBroken} get the error
+   */
+  public synchronized boolean open(String group) {
+    RaftServer raftServer = server;
+    OpenStorage opened = storage;
+    if (closed || raftServer == null || opened == null) {
+      return false;
+    }
+    GroupReplica replica = replica(group);
+    try {
+      GroupFiles.check(directory(replica));
+      opened.channels().addAddresses();
+      open(raftServer, replica);
+      opened.membership().addGroups(Set.of(group));
+      return true;
+    } catch (IOException | RuntimeException e) {
+      onFailed(StartupErrors.describe(settings, e));
+      return false;
+    }
+  }
+
+  private StorageRegistration registration(StorageMembership membership) {
+    return new StorageRegistration(settings, members, clientTls(), membership);
+  }
+
+  /** Returns the file of a replica's term and vote. */
+  private Path voteFile(GroupReplica replica) {
+    return directory(replica).resolve("current").resolve(VoteFile.NAME);
+  }
+
+  private Path directory(GroupReplica replica) {
+    return settings.directory().resolve(replica.id().getUuid().toString());
+  }
+
+  /**
+   * Registers this storage with enough other nodes to open the groups, then with all of them, and
+   * with nodes that join later.
+   */
+  private void registerStorage(StorageMembership membership, boolean openGroups) {
+    try {
+      StorageRegistration registration = registration(membership);
+      if (openGroups && membership.state() == StorageMembership.State.NEW) {
+        saveStorages(registration.introduce(false, false), membership);
+        membership.setState(StorageMembership.State.MEMBER);
+        open(membership);
+      }
+      members.onChange(changed -> memberChanges.release());
+      while (true) {
+        registration.introduce(false, true);
+        memberChanges.drainPermits();
+        while (!memberChanges.tryAcquire(MEMBERSHIP_CHECK.toSeconds(), TimeUnit.SECONDS)) {
+          if (opened().stream().anyMatch(replica -> replica.leader().isEmpty())) {
+            // This node may have been removed from the cluster while it was unreachable.
+            registration.announce();
+          }
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (IOException e) {
+      onFailed(StartupErrors.describe(settings, e));
+    } catch (RuntimeException e) {
+      onFailed(e);
+    }
+  }
+
+  /**
+   * Follows the other nodes with an empty storage until it has every entry that the lost storage
+   * may have helped to commit.
+   *
+   * <p>Why this is safe: let T be the highest term of a group in the answers. The lost storage
+   * voted and committed only in terms up to T, because a node that answered took part in each of
+   * these elections and commits ({@link StorageRegistration}). The empty storage starts in term T +
+   * 1, with its vote for that term used. So it cannot vote twice, and no leader of term T or
+   * earlier can commit with it. A leader of term T + 1 or later was elected by the other nodes
+   * alone: the lost storage never reached that term, and this one does not vote until this method
+   * has returned. The majority that elected the leader shares a node with every majority that
+   * committed an entry. So the leader has all committed entries (Raft's leader completeness). After
+   * an entry of its term is applied here, this storage has all of them too, and can replace the
+   * lost one as a voter.
+   *
+   * @param missing returns the groups that the other nodes have, by their names, and this host has
+   *     not
+   * @param progress receives lines of text that describe the progress
+   */
+  synchronized void catchUp(
+      Function<Set<String>, List<GroupSpec>> missing, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    try {
+      StorageMembership membership = listen();
+      progress.accept(
+          "contacting the other nodes; "
+              + StorageRegistration.requiredNodes(members.addresses().size())
+              + " of them must answer");
+      Map<String, RegistrationResponse> answers = registration(membership).introduce(true, false);
+      progress.accept("answers from " + String.join(", ", answers.keySet()));
+      saveStorages(answers, membership);
+      // Each group in which the lost storage has voted is open on one of these nodes.
+      Set<String> others = new TreeSet<>();
+      answers.values().forEach(answer -> others.addAll(answer.getTermsMap().keySet()));
+      others.removeAll(replicas.keySet());
+      others.removeIf(group -> !members.list().hasReplica(settings.node(), group));
+      missing.apply(others).forEach(this::add);
+      Map<String, Long> terms = StorageRegistration.terms(List.copyOf(replicas.keySet()), answers);
+      for (GroupReplica replica : replicas.values()) {
+        Path file = voteFile(replica);
+        Files.createDirectories(file.getParent());
+        VoteFile vote = VoteFile.open(file, error -> {});
+        // An earlier, interrupted call may have used a higher term.
+        long newTerm = terms.merge(replica.name(), vote.getMetadata().getTerm(), Math::max) + 1;
+        vote.persist(RaftStorageMetadata.valueOf(newTerm, RaftPeerId.valueOf(settings.node())));
+      }
+      open(membership);
+      for (GroupReplica replica : replicas.values()) {
+        long newTerm = terms.getOrDefault(replica.name(), 0L) + 1;
+        progress.accept("fetching " + replica.name());
+        while (replica.applied().term() < newTerm) {
+          Throwable reason = failure;
+          if (reason != null) {
+            throw new IOException(reason.getMessage(), reason);
+          }
+          TimeUnit.MILLISECONDS.sleep(100); // Polling is good enough for a command that runs once.
+        }
+        progress.accept(replica.name() + " fetched up to entry " + replica.applied().index());
+      }
+      membership.setState(StorageMembership.State.MEMBER);
+    } catch (IOException | RuntimeException e) {
+      close();
+      throw StartupErrors.describe(settings, e);
+    }
+  }
+
+  /** Saves the storages that other nodes have registered, and the generation of this one. */
+  private void saveStorages(Map<String, RegistrationResponse> answers, StorageMembership membership)
+      throws IOException {
+    for (RegistrationResponse answer : answers.values()) {
+      for (Map.Entry<String, Storage> known : answer.getStoragesMap().entrySet()) {
+        if (known.getKey().equals(settings.node())) {
+          membership.raiseGeneration(known.getValue().getGeneration());
+        } else {
+          membership.register(known.getKey(), known.getValue());
+        }
+      }
+    }
+  }
+
+  private RaftServer build(StorageMembership membership, PeerAuthentication authentication)
+      throws IOException {
+    // Without this, Ratis would open every group in the directory without its peers. Each group is
+    // added with its peers later.
+    RatisProperties.setStorageDirectory(properties, settings.directory().resolve("none"));
+    LogMetrics.disableJmx();
+    return RaftServer.newBuilder()
+        .setServerId(RaftPeerId.valueOf(settings.node()))
+        .setStateMachineRegistry(
+            id ->
+                replicas.values().stream()
+                    .filter(replica -> replica.id().equals(id))
+                    .map(GroupReplica::machine)
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalStateException("no group has the id " + id)))
+        .setProperties(properties)
+        .setParameters(
+            RaftPortFilter.parameters(
+                certificates,
+                port ->
+                    services.apply(
+                        connections
+                            .configure(port)
+                            .addService(joins.definition())
+                            .addService(
+                                new StorageRegistry(
+                                        settings.node(),
+                                        settings.cluster(),
+                                        members,
+                                        membership,
+                                        this::terms)
+                                    .definition())),
+                authentication,
+                group ->
+                    replicas.values().stream()
+                        .filter(replica -> replica.id().toByteString().equals(group))
+                        .findFirst()
+                        .map(GroupReplica::backlog),
+                group ->
+                    replicas.values().stream()
+                        .anyMatch(
+                            replica ->
+                                replica.id().toByteString().equals(group)
+                                    && replica.division().isEmpty()),
+                appenders,
+                catchingUp))
+        .build();
+  }
+
+  /**
+   * Returns the current term of each group of this node by its name; empty until the groups of the
+   * start are open.
+   */
+  private Optional<Map<String, Long>> terms() {
+    if (storage == null) {
+      return Optional.empty();
+    }
+    Map<String, Long> terms = new TreeMap<>();
+    opened().forEach(replica -> terms.put(replica.name(), replica.term()));
+    return Optional.of(terms);
+  }
+
+  private void open(RaftServer to, GroupReplica replica) throws IOException {
+    RatisProperties.setSegments(properties, Runtime.getRuntime().maxMemory(), replicas.size());
+    List<RaftPeer> peers = PeerConnections.peers(members.list().firstMembers(replica.name()));
+    RaftClientReply reply =
+        to.groupManagement(
+            GroupManagementRequest.newAdd(
+                client,
+                to.getId(),
+                calls.incrementAndGet(),
+                RaftGroup.valueOf(replica.id(), peers),
+                false));
+    if (!reply.isSuccess()) {
+      throw new IOException("cannot start group " + replica.name(), reply.getException());
+    }
+    replica.started(to);
+  }
+
+  /**
+   * Called when Ratis has closed a group. It does so after an error, and when this node has left
+   * the group. In the second case the other groups may still need this node, until the cluster
+   * confirms that the node is removed.
+   */
+  private void onClosed(GroupReplica replica) {
+    MemberList list = members.list();
+    if (list.isRemoved(settings.node())) {
+      // The confirmation can arrive before Ratis closes the last group.
+      onFailed(new RemovedNodeException(settings.node()));
+    } else if (list.names(Member.State.REMOVING).contains(settings.node())) {
+      LOG.info("node has left a group group={}", replica.name());
+      memberChanges.release();
+      // Ratis also closes a group if its leader fails during the change. Then this node must vote
+      // again, and Ratis cannot open the group again in the same process.
+      maintenance.after(
+          REMOVAL_MAX,
+          () ->
+              onFailed(
+                  new IllegalStateException(
+                      "the removal of this node is not complete; it must run until then, so start"
+                          + " it again")));
+    } else {
+      onFailed(
+          new IllegalStateException(
+              "group "
+                  + replica.name()
+                  + " was closed after an error; see the log for the reason"));
+    }
+  }
+
+  /**
+   * Changes the members of a group that this node leads. Blocks until the change is committed,
+   * which includes the time in which a new member copies the state of the group.
+   *
+   * @param current members that the group must have
+   * @param next members that it gets
+   * @throws IOException if the change failed; it can be repeated
+   */
+  public void changeMembers(String group, Set<String> current, List<Member> next)
+      throws IOException {
+    replica(group).changeMembers(current, next);
+  }
+
+  /** Saves the committed index of each group; see {@link CommittedIndexFile}. */
+  private void saveCommittedIndexes() {
+    try {
+      for (GroupReplica replica : replicas.values()) {
+        replica.saveCommittedIndex();
+      }
+    } catch (IOException e) {
+      onFailed(
+          new StoreException(
+              "cannot write to "
+                  + settings.directory()
+                  + ": "
+                  + e.getMessage()
+                  + "; check the disk",
+              e));
+    } catch (RuntimeException e) {
+      onFailed(e); // Otherwise the index would silently be out of date.
+    }
+  }
+
+  /**
+   * Notifies another node immediately that entries of a group are committed, instead of with the
+   * next entry or heartbeat. Does nothing if this node is not the leader of the group. Does not
+   * block.
+   *
+   * @param index last committed index
+   */
+  public void notifyCommit(String node, String group, long index) {
+    appenders.notifyCommit(replica(group).id(), RaftPeerId.valueOf(node), index);
+  }
+
+  /**
+   * Returns the replica of a group.
+   *
+   * @throws IllegalArgumentException if this node has no group of that name
+   */
+  public RaftGroupHandle group(String name) {
+    return replica(name);
+  }
+
+  private GroupReplica replica(String name) {
+    GroupReplica replica = replicas.get(name);
+    if (replica == null) {
+      throw new IllegalArgumentException("unknown group " + name);
+    }
+    return replica;
+  }
+
+  /**
+   * Returns, for each group, the number of entries that are known to be committed and not applied
+   * here. Does not access the disk.
+   */
+  public Map<String, Long> lags() {
+    Map<String, Long> lags = new LinkedHashMap<>();
+    replicas.forEach((name, replica) -> lags.put(name, replica.lag()));
+    return lags;
+  }
+
+  /**
+   * Returns the metrics of each group of which this node has a replica, in the order of the groups.
+   * Reads file sizes from disk.
+   */
+  public List<GroupMetrics> metrics() {
+    return (storage == null ? replicas.values() : opened())
+        .stream().map(GroupReplica::metrics).toList();
+  }
+
+  /** Returns the size of the data in the shared block cache, in bytes. */
+  public long cacheBytes() {
+    return memory.cacheBytes();
+  }
+
+  /**
+   * Sets the observer of commits. It gets the group and the duration of each entry that this node
+   * proposed, in nanoseconds.
+   */
+  public synchronized void onCommitted(ObjLongConsumer<String> watch) {
+    commitObserver = watch;
+    replicas.values().forEach(replica -> replica.onCommitted(watch));
+  }
+
+  /**
+   * Sets the gate that checks each record before this node proposes it. Call this method before the
+   * start.
+   */
+  public synchronized void onPropose(RecordFilter filter) {
+    gate = filter;
+    replicas.values().forEach(replica -> replica.onPropose(filter));
+  }
+
+  /**
+   * Returns the TLS settings for connections to the Raft ports of other nodes; empty without TLS.
+   */
+  public Optional<SslContext> clientTls() {
+    return RaftPortFilter.clientTls(certificates);
+  }
+
+  /** Returns the address on which this host listens for other nodes. */
+  public HostPort address() {
+    return settings.address();
+  }
+
+  /** Accepts requests of new nodes from now on. */
+  public void admit(NodeAdmission admission) {
+    joins.open(admission);
+  }
+
+  /** Returns the certificates of the Raft port; empty without TLS. */
+  public Optional<PeerCertificates> certificates() {
+    return certificates;
+  }
+
+  /**
+   * Registers a listener for the failure of a replica, because of its log, the disk or a record.
+   * The listener is called once; immediately if a replica has already failed.
+   */
+  public void onBroken(Consumer<Throwable> listener) {
+    Throwable reason;
+    synchronized (listeners) {
+      listeners.add(listener);
+      reason = failure;
+    }
+    if (reason != null) {
+      listener.accept(reason);
+    }
+  }
+
+  private void onFailed(Throwable reason) {
+    List<Consumer<Throwable>> toNotify;
+    synchronized (listeners) {
+      if (failure != null) {
+        return;
+      }
+      failure = reason;
+      toNotify = List.copyOf(listeners);
+    }
+    toNotify.forEach(listener -> listener.accept(reason));
+  }
+
+  /**
+   * Transfers the leadership of each group that this node leads. It tries other nodes in the order
+   * of their last response, the most recent first. Best effort: returns after the timeout, even if
+   * no node took over.
+   *
+   * @param avoided nodes that are tried after all others
+   */
+  public void transferLeadership(Duration timeout, Set<String> avoided) {
+    RaftServer from = server;
+    if (from == null) {
+      return;
+    }
+    LeadershipTransfer transfer = new LeadershipTransfer(from, timeout);
+    for (GroupReplica replica : replicas.values()) {
+      replica.division().ifPresent(division -> transfer.transferGroup(replica, division, avoided));
+    }
+  }
+
+  /**
+   * Returns the first of these nodes that can take over a group at once, because it responds and
+   * has committed the log up to an index.
+   */
+  public Optional<String> upToDate(String group, List<String> nodes, long index) {
+    return replica(group)
+        .division()
+        .flatMap(
+            division ->
+                nodes.stream()
+                    .filter(node -> LeadershipTransfer.isReady(division, node, index))
+                    .findFirst());
+  }
+
+  /**
+   * Transfers the leadership of a group to a node. Blocks until the node has taken over, or the
+   * timeout is over. The group accepts no entries meanwhile.
+   *
+   * @return false if this node still leads the group
+   */
+  public boolean transferLeadership(String group, String node, Duration timeout) {
+    RaftServer from = server;
+    GroupReplica replica = replica(group);
+    Optional<RaftServer.Division> division = replica.division();
+    if (from == null || division.isEmpty()) {
+      return false;
+    }
+    new LeadershipTransfer(from, timeout).transferGroup(replica, division.get(), node);
+    return !division.get().getInfo().isLeader();
+  }
+
+  /** Returns the last log index of a group that is on the disk of this node. */
+  public long durableIndex(String group) {
+    return replica(group).division().map(opened -> opened.getRaftLog().getFlushIndex()).orElse(-1L);
+  }
+
+  /** Rejects new proposals, closes everything and writes the databases to disk. */
+  @Override
+  public synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    Thread registering = registrationThread;
+    connections.close();
+    if (registering != null) {
+      registering.interrupt();
+    }
+    maintenance.close();
+    replicas.values().forEach(GroupReplica::stopProposing);
+    RaftServer runningServer = server;
+    if (runningServer != null && runningServer.getLifeCycleState() != LifeCycle.State.CLOSED) {
+      try {
+        runningServer.close();
+      } catch (IOException e) {
+        LOG.warn("Raft server shutdown failed", e);
+      }
+    }
+    saveCommittedIndexes();
+    replicas.values().forEach(GroupReplica::close);
+    memory.close();
+    members.close();
+  }
+}

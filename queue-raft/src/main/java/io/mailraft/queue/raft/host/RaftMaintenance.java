@@ -1,0 +1,97 @@
+package io.mailraft.queue.raft.host;
+
+import io.mailraft.queue.raft.LoggedTask;
+import io.mailraft.queue.raft.RaftHostSettings;
+import io.mailraft.queue.raft.group.GroupReplica;
+import io.mailraft.queue.raft.ratis.PeerConnections;
+import io.mailraft.queue.raft.ratis.StuckFollowerWorkaround;
+import io.mailraft.queue.raft.ratis.TransitionalVoter;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.ratis.server.RaftServer;
+
+/** Periodic tasks of a host while its groups are open, on one thread. */
+final class RaftMaintenance implements AutoCloseable {
+  /**
+   * Number of election timeouts without a message after which any follower must have started an
+   * election, and a connection is considered dead.
+   */
+  private static final int SILENT_TIMEOUTS = 10;
+
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().daemon().name("raft-upkeep").factory());
+
+  /** Schedules a periodic task. */
+  void schedule(Duration period, Runnable task) {
+    LoggedTask loggedTask = new LoggedTask("maintenance of the Raft groups", task);
+    var _ =
+        thread.scheduleWithFixedDelay(
+            loggedTask, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Runs a task once, after a delay. Does nothing after {@link #close}. */
+  void after(Duration delay, Runnable task) {
+    if (!thread.isShutdown()) {
+      var _ =
+          thread.schedule(
+              new LoggedTask("maintenance of the Raft groups", task),
+              delay.toNanos(),
+              TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /**
+   * Schedules the tasks that make sure that a group without a leader can elect one.
+   *
+   * @param replicas returns the present groups of this node
+   * @param catchingUp whether this node neither votes nor stands for election
+   */
+  void scheduleElectionTasks(
+      RaftServer server,
+      PeerConnections channels,
+      RaftHostSettings settings,
+      Supplier<Collection<GroupReplica>> replicas,
+      boolean catchingUp) {
+    if (catchingUp) {
+      return;
+    }
+    schedule(
+        settings.electionTimeout().dividedBy(2),
+        () -> {
+          // This node may be a candidate that must request votes from the other nodes.
+          if (replicas.get().stream().anyMatch(replica -> replica.leader().isEmpty())) {
+            channels.connect();
+          }
+        });
+    Duration silence = settings.electionTimeout().multipliedBy(SILENT_TIMEOUTS);
+    schedule(
+        silence,
+        () ->
+            channels.renewSilent(
+                replicas.get().stream()
+                    .flatMap(replica -> replica.division().stream())
+                    .map(division -> division.getInfo().getRoleInfoProto())
+                    .toList(),
+                silence));
+    schedule(
+        settings.electionTimeout(),
+        () ->
+            replicas.get().stream()
+                .flatMap(replica -> replica.division().stream())
+                .forEach(
+                    division -> {
+                      StuckFollowerWorkaround.resetIfStuck(server, division, silence);
+                      TransitionalVoter.start(division);
+                    }));
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

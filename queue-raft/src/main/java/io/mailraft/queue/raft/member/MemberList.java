@@ -1,0 +1,278 @@
+package io.mailraft.queue.raft.member;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.stored.StoredMember;
+import io.mailraft.api.stored.StoredMemberState;
+import io.mailraft.api.stored.StoredMembers;
+import io.mailraft.api.stored.StoredReplicas;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.ApplyException;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Members of the cluster, and removed nodes. Immutable.
+ *
+ * @param version grows with each change; 0 if the list was never changed and comes from the
+ *     settings
+ * @param all members and removed nodes by name, sorted
+ * @param shards number of shards; 0 if none was added since the first start
+ * @param placement nodes that have a replica of each shard
+ */
+public record MemberList(
+    long version, Map<String, Member> all, int shards, ReplicaPlacement placement) {
+  /** No members are stored, because the list was never changed. */
+  public static final MemberList NONE = of(Map.of());
+
+  public MemberList {
+    all = Collections.unmodifiableMap(new TreeMap<>(all));
+  }
+
+  /**
+   * Creates the list of a cluster whose members were never changed. Each of them has a replica of
+   * each shard.
+   */
+  public static MemberList of(Map<String, HostPort> configured) {
+    Map<String, Member> members = new TreeMap<>();
+    configured.forEach((name, address) -> members.put(name, Member.first(name, address)));
+    return new MemberList(0, members, 0, new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()));
+  }
+
+  /**
+   * Returns the list of a new cluster with these members. All nodes compute the same one.
+   *
+   * @param replicas wanted replicas of each shard
+   * @param groups names of the shards, in order
+   */
+  public MemberList first(int replicas, Collection<String> groups) {
+    return with(new ReplicaPlacement(replicas, Map.of()).next(List.of(), all.values(), groups));
+  }
+
+  /** Returns this list, with a replica of each shard on each node. */
+  MemberList everywhere() {
+    return with(new ReplicaPlacement(placement.replicas(), Map.of()));
+  }
+
+  /** Returns this list with another placement. */
+  MemberList with(ReplicaPlacement next) {
+    return new MemberList(version, all, shards, next);
+  }
+
+  /**
+   * Parses a stored list.
+   *
+   * @throws ApplyException if the value is damaged
+   */
+  public static MemberList parse(ByteString value) {
+    try {
+      return of(StoredMembers.parseFrom(value));
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      throw new ApplyException("cannot parse the members of the cluster", e);
+    }
+  }
+
+  static MemberList of(StoredMembers stored) {
+    Map<String, Member> members = new TreeMap<>();
+    for (StoredMember member : stored.getMembersList()) {
+      members.put(
+          member.getName(),
+          new Member(
+              member.getName(),
+              HostPort.parse(member.getAddress()),
+              switch (member.getState()) {
+                case STORED_MEMBER_ACTIVE -> Member.State.ACTIVE;
+                case STORED_MEMBER_JOINING -> Member.State.JOINING;
+                case STORED_MEMBER_REMOVING -> Member.State.REMOVING;
+                case STORED_MEMBER_REMOVED -> Member.State.REMOVED;
+                case UNRECOGNIZED ->
+                    throw new IllegalArgumentException("unknown state of " + member.getName());
+              },
+              member.getGeneration(),
+              member.getReplaces(),
+              Set.copyOf(member.getKeysList())));
+    }
+    Map<String, ReplicaPlacement.Nodes> placed = new LinkedHashMap<>();
+    for (StoredReplicas shard : stored.getPlacementList()) {
+      placed.put(
+          shard.getGroup(),
+          new ReplicaPlacement.Nodes(
+              Set.copyOf(shard.getCompleteList()), Set.copyOf(shard.getCopyingList())));
+    }
+    int replicas = stored.getReplicas() == 0 ? ClusterConfig.REPLICAS : stored.getReplicas();
+    return new MemberList(
+        stored.getVersion(), members, stored.getShards(), new ReplicaPlacement(replicas, placed));
+  }
+
+  /** Returns the stored form. */
+  public StoredMembers stored() {
+    StoredMembers.Builder stored =
+        StoredMembers.newBuilder()
+            .setVersion(version)
+            .setShards(shards)
+            .setReplicas(placement.replicas());
+    placement
+        .shards()
+        .forEach(
+            (group, nodes) ->
+                stored.addPlacement(
+                    StoredReplicas.newBuilder()
+                        .setGroup(group)
+                        .addAllComplete(nodes.complete())
+                        .addAllCopying(nodes.copying())));
+    all.values()
+        .forEach(
+            member ->
+                stored.addMembers(
+                    StoredMember.newBuilder()
+                        .setName(member.name())
+                        .setAddress(member.address().toString())
+                        .setState(
+                            switch (member.state()) {
+                              case ACTIVE -> StoredMemberState.STORED_MEMBER_ACTIVE;
+                              case JOINING -> StoredMemberState.STORED_MEMBER_JOINING;
+                              case REMOVING -> StoredMemberState.STORED_MEMBER_REMOVING;
+                              case REMOVED -> StoredMemberState.STORED_MEMBER_REMOVED;
+                            })
+                        .setGeneration(member.generation())
+                        .setReplaces(member.replaces())
+                        .addAllKeys(member.keys())));
+    return stored.build();
+  }
+
+  /** Returns the next version of this list, with another or a new member. */
+  public MemberList with(Member member) {
+    Map<String, Member> next = new TreeMap<>(all);
+    next.put(member.name(), member);
+    return new MemberList(version + 1, next, shards, placement);
+  }
+
+  /** Returns the next version of this list, with another number of shards. */
+  public MemberList withShards(int number) {
+    return new MemberList(version + 1, all, number, placement);
+  }
+
+  /** Returns the next version of this list, with another number of wanted replicas. */
+  public MemberList withReplicas(int number) {
+    return new MemberList(
+        version + 1, all, shards, new ReplicaPlacement(number, placement.shards()));
+  }
+
+  /** Returns the next version of this list, in which a node has copied a shard. */
+  public MemberList withCopied(String group, String node) {
+    return new MemberList(version + 1, all, shards, placement.copied(group, node));
+  }
+
+  /**
+   * Returns this changed list with the replicas that the change makes necessary.
+   *
+   * @param before list before the change
+   * @param groups names of the shards, in order
+   */
+  public MemberList placed(MemberList before, Collection<String> groups) {
+    return with(placement.next(before.all().values(), all.values(), groups));
+  }
+
+  /**
+   * Returns the list of a cluster that one of its nodes continues alone. All others are removed.
+   *
+   * @param nowMillis current time, for the version: a lost node that returns must not have a later
+   *     one, whatever the lost nodes have changed
+   */
+  public MemberList continuedBy(String node, long nowMillis) {
+    Map<String, Member> next = new TreeMap<>();
+    all.forEach(
+        (name, member) ->
+            next.put(
+                name, member.with(name.equals(node) ? Member.State.ACTIVE : Member.State.REMOVED)));
+    return new MemberList(Math.max(version + 1, nowMillis), next, shards, everywhere().placement());
+  }
+
+  /**
+   * Returns the replicas of each shard in a cluster whose members were never changed; 0: one on
+   * each node; -1: the members were changed. The nodes of a new cluster compare this number.
+   */
+  int firstReplicas() {
+    return version > 0 ? -1 : placement.shards().isEmpty() ? 0 : placement.replicas();
+  }
+
+  /**
+   * Returns the nodes that have a replica of a group, or get one, sorted. Those that leave the
+   * cluster are left out.
+   */
+  public Set<String> replicas(String group) {
+    Optional<ReplicaPlacement.Nodes> placed = placement.nodes(group);
+    return present().stream()
+        .filter(member -> member.state() != Member.State.REMOVING)
+        .map(Member::name)
+        .filter(node -> placed.isEmpty() || placed.get().contains(node))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /**
+   * Returns whether a node has a replica of a group with all data. A node that joins the cluster
+   * counts if all nodes have a replica.
+   */
+  public boolean hasReplica(String node, String group) {
+    return placement.nodes(group).map(nodes -> nodes.complete().contains(node)).orElse(true);
+  }
+
+  /**
+   * Returns the members of a group whose log contains none yet. A node that copies the group is not
+   * among them: it must not vote before the leader has made it a voter.
+   */
+  public List<Member> firstMembers(String group) {
+    Optional<ReplicaPlacement.Nodes> placed = placement.nodes(group);
+    return present().stream()
+        .filter(
+            member ->
+                placed.isEmpty()
+                    ? member.state() != Member.State.JOINING
+                    : placed.get().complete().contains(member.name()))
+        .toList();
+  }
+
+  /** Returns the member or removed node with a name; empty if the name is unknown. */
+  public Optional<Member> member(String name) {
+    return Optional.ofNullable(all.get(name));
+  }
+
+  /** Returns the nodes that belong to the cluster, sorted by name. */
+  public Collection<Member> present() {
+    return all.values().stream().filter(Member::isPresent).toList();
+  }
+
+  /** Returns the names of the nodes in a state. */
+  public Set<String> names(Member.State state) {
+    return all.values().stream()
+        .filter(member -> member.state() == state)
+        .map(Member::name)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Returns whether a node joins or leaves, or copies a shard. */
+  public boolean isChanging() {
+    return placement.isCopying() || !names(Member.State.ACTIVE).equals(addresses().keySet());
+  }
+
+  /** Returns the Raft addresses of the nodes that belong to the cluster, sorted by name. */
+  public Map<String, HostPort> addresses() {
+    Map<String, HostPort> addresses = new TreeMap<>();
+    present().forEach(member -> addresses.put(member.name(), member.address()));
+    return addresses;
+  }
+
+  /** Returns whether a node was a member and has left. */
+  public boolean isRemoved(String node) {
+    return member(node).filter(member -> !member.isPresent()).isPresent();
+  }
+}

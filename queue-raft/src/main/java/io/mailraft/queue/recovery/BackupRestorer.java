@@ -1,0 +1,258 @@
+package io.mailraft.queue.recovery;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.backup.BackupHeader;
+import io.mailraft.api.backup.BackupRecord;
+import io.mailraft.api.backup.StoredRestore;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.operation.ClusterDocuments;
+import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.Formats;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.shard.Shard;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/**
+ * Restore of a new cluster from a backup. Its records go through the logs, and can be applied
+ * again, so that an interrupted restore can be repeated (I10).
+ */
+public final class BackupRestorer {
+  static final String NAMESPACE = "backup";
+  private static final String KEY = "restore";
+
+  /** Namespaces with values that are encrypted with the key for secrets. */
+  private static final Set<String> SECRETS = Set.of("dkim-keys", "dkim-provided", "secrets");
+
+  /** Tag of restored messages. */
+  private static final String TAG = "restored";
+
+  /** Tag of restored messages that an operator or hook had held before the backup. */
+  private static final String HELD_BEFORE_TAG = "restored-held";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final int WRITE_ATTEMPTS = 20;
+
+  private final NodeReplicas replicas;
+  private final ClusterDocuments documents;
+  private final KeyValueStore entries;
+
+  public BackupRestorer(NodeReplicas replicas, ClusterDocuments documents, KeyValueStore entries) {
+    this.replicas = replicas;
+    this.documents = documents;
+    this.entries = entries;
+  }
+
+  /** Returns the restore of this cluster; empty if it was not restored. */
+  public Optional<StoredRestore> restore() {
+    return entries.get(NAMESPACE, KEY).map(BackupRestorer::parse);
+  }
+
+  private static StoredRestore parse(KeyValueTable.Row row) {
+    try {
+      return StoredRestore.parseFrom(row.value());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the state of the restore is damaged", e);
+    }
+  }
+
+  /**
+   * Begins a restore, or continues an interrupted one of the same backup.
+   *
+   * @throws QueueException if the cluster is in use, or an error prevents the restore
+   */
+  public void begin(BackupHeader backup, boolean withoutSecrets) throws QueueException {
+    if (backup.getLevel() > Formats.LEVEL) {
+      throw refused(
+          "the backup was made by version " + backup.getVersion() + "; install it or a newer one");
+    }
+    if (backup.getQueue() && backup.getShards() > replicas.shards().size()) {
+      throw refused(
+          ("the backup needs %d shards, but this cluster has %d; add them with"
+                  + " \"mailraft shards\", or create the cluster with cluster.shards: %d")
+              .formatted(backup.getShards(), replicas.shards().size(), backup.getShards()));
+    }
+    Optional<StoredRestore> earlier = restore();
+    if (earlier.isEmpty()) {
+      Optional<String> use = use();
+      if (use.isPresent()) {
+        throw refused("only a new cluster can be restored, but this one has " + use.get());
+      }
+    } else if (earlier.get().getComplete()) {
+      throw refused(
+          "this cluster was already restored from backup " + earlier.get().getBackup().getId());
+    } else if (!earlier.get().getBackup().getId().equals(backup.getId())) {
+      throw refused(
+          "the restore of backup %s is incomplete; repeat it, or create a new cluster"
+              .formatted(earlier.get().getBackup().getId()));
+    }
+    write(StoredRestore.newBuilder().setBackup(backup).setWithoutSecrets(withoutSecrets).build());
+  }
+
+  private void write(StoredRestore restore) throws QueueException {
+    entries.put(NAMESPACE, KEY, restore.toByteString());
+  }
+
+  private static QueueException refused(String text) {
+    return new QueueException(Reason.INVALID, text);
+  }
+
+  /** Returns what shows that the cluster is in use; empty if it is new. */
+  private Optional<String> use() {
+    if (replicas.shards().stream().anyMatch(Shard::hasMessages)) {
+      return Optional.of("messages");
+    }
+    if (documents.present().version() > 1) {
+      return Optional.of("version " + documents.present().version() + " of the cluster document");
+    }
+    return List.of("accounts", "suppression").stream()
+        .filter(namespace -> !entries.list(namespace, "", "", 1).isEmpty())
+        .findFirst()
+        .map(namespace -> namespace.equals("accounts") ? namespace : "a suppression list");
+  }
+
+  /**
+   * Applies the next records of a backup.
+   *
+   * @return whether the restore is complete
+   * @throws IllegalArgumentException if a record is not part of a backup
+   */
+  public boolean apply(String id, List<BackupRecord> records) throws QueueException {
+    StoredRestore current =
+        restore()
+            .filter(restore -> restore.getBackup().getId().equals(id))
+            .orElseThrow(() -> refused("no restore of backup " + id + " has begun"));
+    if (current.getComplete()) {
+      return true;
+    }
+    List<CompletableFuture<ApplyResult>> pending = new ArrayList<>();
+    for (BackupRecord record : records) {
+      switch (record.getKindCase()) {
+        case CHANGE -> apply(record.getChange(), current, pending);
+        case END -> {
+          await(pending);
+          write(current.toBuilder().setComplete(true).build());
+          return true;
+        }
+        case HEADER, KIND_NOT_SET ->
+            throw new IllegalArgumentException("unexpected record " + record.getKindCase());
+      }
+    }
+    await(pending);
+    return false;
+  }
+
+  /**
+   * @param pending results of records that are not applied yet
+   */
+  private void apply(
+      Record change, StoredRestore restore, List<CompletableFuture<ApplyResult>> pending)
+      throws QueueException {
+    switch (change.getKindCase()) {
+      case WRITE_ENTRIES ->
+          writeEntries(
+              change.getWriteEntries().getChangesList().stream()
+                  .filter(
+                      entry ->
+                          !restore.getWithoutSecrets() || !SECRETS.contains(entry.getNamespace()))
+                  .toList());
+      case SET_DOCUMENT, SUSPEND_ZONE -> check(replicas.controlClient().decide(change, TIMEOUT));
+      case STORE_CHUNK -> pending.add(submit(change.getStoreChunk().getId(), change));
+      case STORE_MESSAGE -> {
+        StoreMessage message = change.getStoreMessage();
+        if (message.getChunks() > 0) {
+          await(pending); // The record is rejected if a chunk is missing.
+        }
+        Record held = Record.newBuilder().setStoreMessage(held(message, restore)).build();
+        pending.add(submit(message.getId(), held));
+      }
+      default ->
+          throw new IllegalArgumentException(
+              "a backup cannot contain the record " + change.getKindCase());
+    }
+  }
+
+  private CompletableFuture<ApplyResult> submit(ByteString id, Record record) {
+    return replicas.shardClient(MessageId.of(id).shard()).submit(record, TIMEOUT);
+  }
+
+  private static void check(ApplyResult result) throws QueueException {
+    if (result instanceof ApplyResult.Refused refused) {
+      throw refused(refused.detail());
+    }
+  }
+
+  private static void await(List<CompletableFuture<ApplyResult>> pending) throws QueueException {
+    for (CompletableFuture<ApplyResult> result : pending) {
+      try {
+        check(result.get());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new QueueException(Reason.STOPPING, "interrupted during a restore", e);
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof QueueException refused) {
+          throw new QueueException(refused.reason(), String.valueOf(refused.getMessage()), refused);
+        }
+        throw new IllegalStateException("cannot store a restored message", e);
+      }
+    }
+    pending.clear();
+  }
+
+  /**
+   * Returns a message whose deliveries are held, because they may have been delivered after the
+   * backup. Its tag selects it for the release.
+   */
+  private static StoreMessage held(StoreMessage message, StoredRestore restore) {
+    String reason =
+        "restored from the backup of "
+            + Instant.ofEpochMilli(restore.getBackup().getCreatedMillis())
+                .truncatedTo(ChronoUnit.SECONDS);
+    StoreMessage.Builder held = message.toBuilder();
+    boolean heldBefore = false;
+    for (Recipient.Builder recipient : held.getRecipientsBuilderList()) {
+      heldBefore |= !recipient.getHeld().isEmpty();
+      recipient.setHeld(
+          recipient.getHeld().isEmpty() ? reason : reason + "; before, " + recipient.getHeld());
+    }
+    held.getEnvelopeBuilder().addTags(heldBefore ? HELD_BEFORE_TAG : TAG);
+    return held.build();
+  }
+
+  /** Writes entries, whatever their current values are. */
+  private void writeEntries(List<EntryChange> changes) throws QueueException {
+    for (int attempt = 0; attempt < WRITE_ATTEMPTS; attempt++) {
+      if (changes.isEmpty() || entries.write(changes.stream().map(this::overwrite).toList())) {
+        return;
+      }
+    }
+    throw new QueueException(Reason.BUSY, "entries change too often; repeat the restore");
+  }
+
+  private KeyValueStore.Change overwrite(EntryChange entry) {
+    ByteString value = entry.getValue();
+    long revision =
+        entries
+            .get(entry.getNamespace(), entry.getKey())
+            .map(KeyValueTable.Row::revision)
+            .orElse(0L);
+    return new KeyValueStore.Change(
+        entry.getNamespace(), entry.getKey(), Optional.of(value), revision);
+  }
+}

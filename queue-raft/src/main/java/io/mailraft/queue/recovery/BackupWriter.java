@@ -1,0 +1,190 @@
+package io.mailraft.queue.recovery;
+
+import io.mailraft.api.backup.BackupEnd;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.SetDocument;
+import io.mailraft.api.log.SuspendZone;
+import io.mailraft.api.log.WriteEntries;
+import io.mailraft.queue.control.ClusterDocument;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.DocumentHistory;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.WebhookPositions;
+import io.mailraft.queue.shard.OpenMessages;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.store.Store;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Writer of the replicated state of the cluster as log records that create this state again.
+ *
+ * <p>The state of the control group is that of one moment. Queued messages are read in small
+ * groups, so that the database can delete the content of delivered mail meanwhile.
+ */
+public final class BackupWriter {
+  /**
+   * Namespaces of the key-value store that refer to the nodes or logs of this cluster, and logins
+   * to the console, which a restore must not make valid again.
+   */
+  private static final Set<String> OMITTED =
+      Set.of(
+          "authority",
+          "cluster-document",
+          "console-logins",
+          "console-sessions",
+          "helo-names",
+          "http",
+          "join-tokens",
+          "key-rotation",
+          "nodes",
+          "queue-orders",
+          "quota-events",
+          BackupRestorer.NAMESPACE,
+          "secrets-keys",
+          WebhookPositions.NAMESPACE);
+
+  private static final long ENTRIES_BYTES = 256 << 10;
+  private static final int MESSAGES = 100;
+
+  private final NodeReplicas replicas;
+
+  public BackupWriter(NodeReplicas replicas) {
+    this.replicas = replicas;
+  }
+
+  /** Receiver of the records. */
+  public interface Output {
+    /** Called first, when the content of the control group is fixed. */
+    void begin() throws IOException, InterruptedException;
+
+    /** Called for each record, in the order in which the records must be applied. Can block. */
+    void add(Record record) throws IOException, InterruptedException;
+  }
+
+  /**
+   * Writes all records.
+   *
+   * @param queue whether to include queued messages
+   * @return numbers of written objects
+   * @throws io.mailraft.queue.store.StoreException if the database was closed or replaced meanwhile
+   */
+  public BackupEnd write(boolean queue, Output output) throws IOException, InterruptedException {
+    BackupEnd.Builder end = BackupEnd.newBuilder();
+    try (Store.Frozen state = replicas.controlClient().group().freeze()) {
+      output.begin();
+      writeEntries(state, output, end);
+      writeSuspendedZones(state, output);
+      // Last, because nodes create missing secrets as soon as the document needs them.
+      writeDocuments(new DocumentHistory(state), output, end);
+    }
+    if (queue) {
+      for (Shard shard : replicas.shards()) {
+        writeMessages(shard, output, end);
+      }
+    }
+    return end.build();
+  }
+
+  private void writeMessages(Shard shard, Output output, BackupEnd.Builder end)
+      throws IOException, InterruptedException {
+    Optional<MessageId> last = Optional.empty();
+    do {
+      try (Store.Frozen state = replicas.shardClient(shard.number()).group().freeze()) {
+        OpenMessages messages = new OpenMessages(shard, state);
+        List<MessageId> page = messages.list(last, MESSAGES);
+        for (MessageId id : page) {
+          writeMessage(messages, id, output, end);
+        }
+        last = page.isEmpty() ? Optional.empty() : Optional.of(page.getLast());
+      }
+    } while (last.isPresent());
+  }
+
+  private static void writeMessage(
+      OpenMessages messages, MessageId id, Output output, BackupEnd.Builder end)
+      throws IOException, InterruptedException {
+    Optional<Record> message = messages.message(id);
+    if (message.isPresent()) {
+      for (int chunk = 0; chunk < message.get().getStoreMessage().getChunks(); chunk++) {
+        output.add(messages.chunk(id, chunk));
+      }
+      output.add(message.get());
+      end.setMessages(end.getMessages() + 1);
+      int deliveries = message.get().getStoreMessage().getRecipientsCount();
+      end.setDeliveries(end.getDeliveries() + deliveries);
+    }
+  }
+
+  private static void writeEntries(Store.Frozen state, Output output, BackupEnd.Builder end)
+      throws IOException, InterruptedException {
+    List<EntryChange> page = KeyValueTable.export(state, Optional.empty(), ENTRIES_BYTES);
+    while (!page.isEmpty()) {
+      List<EntryChange> kept =
+          page.stream().filter(entry -> !OMITTED.contains(entry.getNamespace())).toList();
+      if (!kept.isEmpty()) {
+        output.add(
+            Record.newBuilder()
+                .setWriteEntries(WriteEntries.newBuilder().addAllChanges(kept))
+                .build());
+        end.setEntries(end.getEntries() + kept.size());
+      }
+      page = KeyValueTable.export(state, Optional.of(page.getLast()), ENTRIES_BYTES);
+    }
+  }
+
+  private static void writeSuspendedZones(Store.Frozen state, Output output)
+      throws IOException, InterruptedException {
+    for (var zone : ControlStateMachine.suspensions(state).entrySet()) {
+      output.add(
+          Record.newBuilder()
+              .setSuspendZone(
+                  SuspendZone.newBuilder()
+                      .setZone(zone.getKey())
+                      .setAuthor(zone.getValue().author())
+                      .setReason(zone.getValue().reason())
+                      .setUntilMillis(zone.getValue().untilMillis()))
+              .build());
+    }
+  }
+
+  /**
+   * Writes the newest version under the next number, because a new cluster may already have a
+   * version 1. All versions follow as previous ones.
+   */
+  private static void writeDocuments(
+      DocumentHistory documents, Output output, BackupEnd.Builder end)
+      throws IOException, InterruptedException {
+    boolean newest = true;
+    for (DocumentHistory.Version version : documents.versions()) {
+      ClusterDocument document = documents.version(version.version()).orElseThrow();
+      if (newest) {
+        String comment = "version " + document.version() + " of a backup";
+        output.add(record(document, document.version() + 1, comment, 0));
+        newest = false;
+      }
+      output.add(record(document, document.version(), document.comment(), document.stampMillis()));
+      end.setDocuments(end.getDocuments() + 1);
+    }
+  }
+
+  private static Record record(
+      ClusterDocument document, long version, String comment, long millis) {
+    return Record.newBuilder()
+        .setSetDocument(
+            SetDocument.newBuilder()
+                .setRestoredVersion(version)
+                .setRestoredMillis(millis)
+                .setYaml(document.yaml())
+                .setAuthor(document.author())
+                .setComment(comment)
+                .putAllReroutes(document.reroutes())
+                .setExclusivePools(document.exclusivePools()))
+        .build();
+  }
+}

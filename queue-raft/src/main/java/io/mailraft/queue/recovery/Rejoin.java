@@ -1,0 +1,87 @@
+package io.mailraft.queue.recovery;
+
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.host.RaftRejoin;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.ShardFactory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Recovery of a node whose replicas are lost or damaged. The node keeps its identity, gets empty
+ * replicas, and copies their content from the other nodes.
+ *
+ * <p>The mark of message ids and the outcome journal are kept. Message ids therefore stay unique,
+ * and unconfirmed outcomes are still reported.
+ */
+public final class Rejoin {
+  /** Longest wait for the other nodes, for example until a container has its network. */
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+
+  private Rejoin() {}
+
+  /**
+   * Returns whether the node has no replicas although it had some before, as the other nodes know.
+   * The first start of a cluster waits some seconds here, because no other node answers.
+   */
+  public static boolean isNeeded(QueueSettings settings, InstantSource clock)
+      throws IOException, InterruptedException {
+    try (CurrentMembers members = members(settings)) {
+      return RaftRejoin.isNeeded(
+          NodeReplicas.hostSettings(settings, members, clock), members, ANSWER_TIMEOUT);
+    }
+  }
+
+  /**
+   * Moves this node's replicas to another directory. No process may use the data directory.
+   *
+   * @return the new directory; empty if there were no replicas, or if an earlier call moved them
+   */
+  public static Optional<Path> moveAside(QueueSettings settings) throws IOException {
+    if (nodes(settings).size() == 1) {
+      throw new IOException(
+          "cannot rejoin: this node is the only one of its cluster, so there is no copy of its"
+              + " data");
+    }
+    return RaftRejoin.moveAside(NodeReplicas.directory(settings));
+  }
+
+  /** Returns the names of the nodes of the cluster as last known to this node, sorted. */
+  public static List<String> nodes(QueueSettings settings) throws IOException {
+    return List.copyOf(members(settings).addresses().keySet());
+  }
+
+  private static CurrentMembers members(QueueSettings settings) throws IOException {
+    return CurrentMembers.recover(
+        NodeReplicas.directory(settings), NodeReplicas.firstMembers(settings));
+  }
+
+  /**
+   * Copies the replicas from the other nodes. The node can be started after this method returns.
+   *
+   * @param progress receives lines of text for the operator about the progress
+   * @throws IOException if this node cannot use its disk or its address
+   */
+  public static void catchUp(QueueSettings settings, InstantSource clock, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    ControlStateMachine control = new ControlStateMachine();
+    ShardFactory shards = ShardFactory.ofIdleNode(settings, clock, control);
+    CurrentMembers members = members(settings);
+    RaftRejoin.catchUp(
+        NodeReplicas.hostSettings(settings, members, clock),
+        members,
+        ShardFactory.group(control),
+        names ->
+            names.stream()
+                .map(name -> ShardFactory.group(shards.create(ShardFactory.number(name))))
+                .toList(),
+        progress);
+  }
+}

@@ -1,0 +1,91 @@
+package io.mailraft.queue.recovery;
+
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.GroupSpec;
+import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.ShardFactory;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.row.DeliveryCounts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/** Queue of a stopped node. */
+public final class StoppedQueue {
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private StoppedQueue() {}
+
+  /** Returns the directory of the queue; empty if the node was never started. */
+  public static Optional<Path> directory(QueueSettings settings) {
+    return Optional.of(NodeReplicas.directory(settings)).filter(Files::exists);
+  }
+
+  /** Returns whether the other nodes have removed this node, so that its data is not needed. */
+  public static boolean isRemoved(QueueSettings settings) throws IOException {
+    try (CurrentMembers members =
+        CurrentMembers.open(
+            NodeReplicas.directory(settings), NodeReplicas.firstMembers(settings))) {
+      return members.list().isRemoved(settings.node().id());
+    }
+  }
+
+  /**
+   * Returns the number of open deliveries of a node that is the only one of its cluster. Opens the
+   * queue for some seconds, and delivers nothing. No process may use the data directory.
+   *
+   * @throws IOException if there are other nodes, or the data or the Raft port of the node cannot
+   *     be used
+   */
+  public static long openDeliveries(QueueSettings settings, InstantSource clock)
+      throws IOException, InterruptedException {
+    ControlStateMachine control = new ControlStateMachine();
+    CurrentMembers members = NodeReplicas.members(settings);
+    ShardFactory factory = ShardFactory.ofIdleNode(settings, clock, control);
+    List<Shard> shards =
+        IntStream.range(0, NodeReplicas.shards(settings, members))
+            .mapToObj(factory::create)
+            .toList();
+    List<GroupSpec> groups = NodeReplicas.specs(control, shards);
+    if (members.list().present().size() > 1) {
+      members.close();
+      throw new IOException(
+          NodeReplicas.directory(settings)
+              + " belongs to a cluster of several nodes; run \"mailraft node remove\" there first, or"
+              + " move it away");
+    }
+    long end = System.nanoTime() + TIMEOUT.toNanos();
+    try (RaftHost host =
+        new RaftHost(
+            NodeReplicas.hostSettings(settings, members, clock), members, groups, port -> port)) {
+      shards.forEach(shard -> shard.bind(host.group("shard-" + shard.number())));
+      host.start();
+      for (GroupSpec group : groups) {
+        // The end of the log is applied only after the node has elected itself.
+        while (!host.group(group.name()).leading()) {
+          if (System.nanoTime() - end >= 0) {
+            throw new IOException("the queue of this node could not be opened within " + TIMEOUT);
+          }
+          TimeUnit.MILLISECONDS.sleep(50); // Polling is good enough for a command that runs once.
+        }
+      }
+      long deliveries =
+          shards.stream()
+              .flatMap(shard -> shard.zones().values().stream())
+              .mapToLong(DeliveryCounts::total)
+              .sum();
+      // Before the databases, so that their tasks do not report them as closed.
+      shards.forEach(Shard::close);
+      return deliveries;
+    }
+  }
+}

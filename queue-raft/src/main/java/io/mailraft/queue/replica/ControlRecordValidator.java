@@ -1,0 +1,83 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.SetDocument;
+import io.mailraft.api.log.WriteEntries;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.raft.ApplyException;
+
+/**
+ * Validation of records that nodes propose to the control group. In the log, a record that cannot
+ * be applied stops every replica.
+ */
+final class ControlRecordValidator {
+  /** Highest version of a restored document. It leaves room for all later versions. */
+  private static final long VERSION_MAX = Long.MAX_VALUE / 2;
+
+  private ControlRecordValidator() {}
+
+  /**
+   * Checks a record.
+   *
+   * @throws IllegalArgumentException if the record must not enter the log
+   */
+  static void check(Record record) {
+    switch (record.getKindCase()) {
+      case JOIN_NODE, RENEW, RESUME_ZONE -> {}
+      case SET_DOCUMENT -> document(record.getSetDocument());
+      case SUSPEND_ZONE -> zone(record.getSuspendZone().getZone());
+      case WRITE_ENTRIES -> entries(record.getWriteEntries());
+      case STORE_MESSAGE,
+          STORE_CHUNK,
+          DROP_UPLOADS,
+          CLAIM,
+          OUTCOMES,
+          RETURN_CLAIMS,
+          RELEASE,
+          FENCE,
+          FORGET_KEYS,
+          ORDER,
+          REROUTE,
+          TRIM_HISTORY,
+          EXPIRE,
+          EXPIRY_CHECK,
+          CLOSE_NOTIFICATION,
+          DELAY_CHECK,
+          CLUSTER_EVENT,
+          REPORT,
+          RESCHEDULE,
+          EXPIRE_LEASE,
+          GRANT_SLOTS,
+          GRANT_QUOTA,
+          CHECKSUM,
+          RAISE_LEVEL,
+          KIND_NOT_SET ->
+          throw new IllegalArgumentException(
+              "the control group does not accept proposed records of kind " + record.getKindCase());
+    }
+  }
+
+  private static void document(SetDocument document) {
+    if (document.getRestoredVersion() > VERSION_MAX) {
+      throw new IllegalArgumentException(
+          "invalid version of a restored document: " + document.getRestoredVersion());
+    }
+  }
+
+  /** Suspended zones share their table with the key-value store, whose keys begin with NUL. */
+  private static void zone(String name) {
+    if (name.isEmpty() || name.indexOf('\0') >= 0) {
+      throw new IllegalArgumentException("the name of a zone is empty or contains NUL");
+    }
+  }
+
+  private static void entries(WriteEntries write) {
+    KeyValueStore.check(write);
+    try {
+      ControlStateMachine.parseValues(write);
+    } catch (ApplyException e) {
+      throw new IllegalArgumentException(
+          "invalid value for the key-value store: " + e.getMessage(), e);
+    }
+  }
+}

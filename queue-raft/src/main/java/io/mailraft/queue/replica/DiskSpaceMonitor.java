@@ -1,0 +1,83 @@
+package io.mailraft.queue.replica;
+
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Monitor of the free disk space under the data directory. New mail is rejected before the disk is
+ * so full that writes of the node could fail (DESIGN §6).
+ */
+public final class DiskSpaceMonitor {
+  /**
+   * Interval between two checks: too short to fill the default of {@code queue.minFreeBytes}
+   * between them.
+   */
+  private static final long CHECK_INTERVAL_NANOS = 50_000_000;
+
+  /** Space above the minimum that counts as low: a tenth of the disk, up to this size. */
+  private static final long LOW_BYTES_MAX = 4L << 30;
+
+  private final FileStore store;
+  private final Path directory;
+  private final long minFreeBytes;
+  private final long lowBytes;
+  private long checkedNanos;
+  private String problem = "";
+  private long freeBytes;
+
+  /**
+   * @throws IOException if the file system of the directory cannot be determined
+   */
+  public DiskSpaceMonitor(Path directory, long minFreeBytes) throws IOException {
+    this.directory = directory;
+    this.store = Files.getFileStore(directory);
+    this.minFreeBytes = minFreeBytes;
+    this.lowBytes = Math.min(store.getTotalSpace() / 10, LOW_BYTES_MAX);
+    check();
+  }
+
+  private void check() {
+    checkedNanos = System.nanoTime();
+    try {
+      freeBytes = store.getUsableSpace();
+      problem =
+          freeBytes < minFreeBytes
+              ? "the disk of %s is nearly full: %d bytes are free (queue.minFreeBytes: %d)"
+                  .formatted(directory, freeBytes, minFreeBytes)
+              : "";
+    } catch (IOException e) {
+      problem = "cannot read the free disk space of " + directory + ": " + e.getMessage();
+    }
+  }
+
+  /**
+   * Returns why no mail can be stored: less than {@code queue.minFreeBytes} is free, or the free
+   * space is unknown. Empty if mail can be stored. The result is at most {@link
+   * #CHECK_INTERVAL_NANOS} old.
+   */
+  public synchronized Optional<String> problem() {
+    if (System.nanoTime() - checkedNanos > CHECK_INTERVAL_NANOS) {
+      check();
+    }
+    return problem.isEmpty() ? Optional.empty() : Optional.of(problem);
+  }
+
+  /** Returns the free disk space, as of the last check. */
+  public synchronized long freeBytes() {
+    var _ = problem();
+    return freeBytes;
+  }
+
+  /** Returns whether little space is left above {@code queue.minFreeBytes}. */
+  public boolean isLow() {
+    return freeBytes() - lowBytes < minFreeBytes;
+  }
+
+  /** Returns whether no mail can be stored. See {@link #problem}. */
+  public boolean full() {
+    return problem().isPresent();
+  }
+}

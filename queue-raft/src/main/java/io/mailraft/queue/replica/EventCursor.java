@@ -1,0 +1,70 @@
+package io.mailraft.queue.replica;
+
+import com.google.common.base.Splitter;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import io.mailraft.queue.shard.TimelineReader.Position;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Cursor of the event stream: one log position for each shard. All nodes have the same logs, so a
+ * cursor means the same position on every node.
+ *
+ * @param shards positions by shard number
+ */
+public record EventCursor(List<Position> shards) {
+  private static final int SHARDS_MAX = 256;
+  private static final Pattern POSITION = Pattern.compile("([0-9]{1,18})(?:\\.([0-9]{1,9}))?");
+
+  public EventCursor {
+    shards = List.copyOf(shards);
+  }
+
+  /**
+   * Parses the result of {@link #toString}.
+   *
+   * @throws IllegalArgumentException if the format is wrong; the message shows an example
+   */
+  public static EventCursor parse(String text) {
+    List<Position> positions = new ArrayList<>();
+    for (String part : Splitter.on('-').split(text)) {
+      Matcher matcher = POSITION.matcher(part);
+      if (!matcher.matches() || positions.size() >= SHARDS_MAX) {
+        throw new IllegalArgumentException(
+            "'" + text + "' is not the id of an event; expected log positions such as 120.3-98.0");
+      }
+      String ordinal = matcher.group(2);
+      positions.add(
+          new Position(
+              Long.parseLong(matcher.group(1)), ordinal == null ? -1 : Integer.parseInt(ordinal)));
+    }
+    return new EventCursor(positions);
+  }
+
+  /** Returns the position in a shard; its start if the shard was added after this cursor. */
+  public Position of(int shard) {
+    return shard < shards.size() ? shards.get(shard) : Position.START;
+  }
+
+  public EventCursor with(int shard, Position position) {
+    List<Position> changed = new ArrayList<>(shards);
+    while (changed.size() <= shard) {
+      changed.add(Position.START);
+    }
+    changed.set(shard, position);
+    return new EventCursor(changed);
+  }
+
+  @Override
+  public String toString() {
+    return shards.stream().map(EventCursor::format).collect(Collectors.joining("-"));
+  }
+
+  public static String format(Position position) {
+    return position.ordinal() < 0
+        ? "" + position.index()
+        : position.index() + "." + position.ordinal();
+  }
+}

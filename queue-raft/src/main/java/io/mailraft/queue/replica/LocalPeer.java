@@ -1,0 +1,250 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.api.actions.RefusalReport;
+import io.mailraft.api.link.AnswerFrame;
+import io.mailraft.api.link.Attach;
+import io.mailraft.api.link.DomainLimit;
+import io.mailraft.api.link.Explain;
+import io.mailraft.api.link.Explained;
+import io.mailraft.api.link.NodeAnswer;
+import io.mailraft.api.link.NodeQuestion;
+import io.mailraft.api.link.ReadRows;
+import io.mailraft.api.link.Reason;
+import io.mailraft.api.link.ReplicaStatus;
+import io.mailraft.api.link.ReplicaStatusRequest;
+import io.mailraft.api.link.RequestQuota;
+import io.mailraft.api.link.RequestSlots;
+import io.mailraft.api.link.Rows;
+import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.Record;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.peer.DiskFullException;
+import io.mailraft.queue.peer.PeerService;
+import io.mailraft.queue.peer.ReplicaChecksums;
+import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.NotLeaderException;
+import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.remote.ReplicaReads;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.claim.ClaimSession;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Peer service of this node: serves calls of this node and of other nodes for the local groups. */
+public final class LocalPeer implements PeerService {
+  private final List<RaftGroupHandle> groups;
+  private final List<Shard> shards;
+  private final List<ReplicaChecksums> checksums;
+  private final DiskSpaceMonitor disk;
+  private final Consumer<Record> beforeControl;
+  private final Consumer<RequestSlots> sends;
+  private final Consumer<RequestQuota> quotas;
+  private final Consumer<RefusalReport> refusals;
+  private final Function<Explain, CompletableFuture<Explained>> explainer;
+  private final Function<NodeQuestion, CompletableFuture<NodeAnswer>> answerer;
+  private final ReplicaReads reads;
+
+  /**
+   * @param groups the control group, then the shards; can grow, like the next two lists
+   * @param checksums one for each group
+   * @param disk if the disk is nearly full, records that store mail are rejected
+   * @param beforeControl called with each record before it is proposed to the control group
+   * @param sends handles requests for permits if this node leads the control group
+   * @param quotas handles requests for quota units if this node leads the control group
+   * @param refusals handles reports of refusals if this node leads the control group
+   * @param explainer returns what a delivery waits for on this node
+   * @param answerer answers requests about this node
+   */
+  public LocalPeer(
+      List<RaftGroupHandle> groups,
+      List<Shard> shards,
+      List<ReplicaChecksums> checksums,
+      DiskSpaceMonitor disk,
+      Consumer<Record> beforeControl,
+      Consumer<RequestSlots> sends,
+      Consumer<RequestQuota> quotas,
+      Consumer<RefusalReport> refusals,
+      Function<Explain, CompletableFuture<Explained>> explainer,
+      Function<NodeQuestion, CompletableFuture<NodeAnswer>> answerer) {
+    this.answerer = answerer;
+    this.sends = sends;
+    this.quotas = quotas;
+    this.refusals = refusals;
+    this.explainer = explainer;
+    this.groups = groups;
+    this.shards = shards;
+    this.checksums = checksums;
+    this.disk = disk;
+    this.beforeControl = beforeControl;
+    this.reads = new ReplicaReads(this.groups, this.shards);
+  }
+
+  @Override
+  public CompletableFuture<ApplyResult> propose(int group, Record record) {
+    if (group >= groups.size()) {
+      return CompletableFuture.failedFuture(notOpen(group));
+    }
+    try {
+      check(group, record);
+      if (storesMail(record) && disk.full()) {
+        return CompletableFuture.failedFuture(
+            new DiskFullException(
+                "disk of the leader nearly full; free disk space there or lower"
+                    + " queue.minFreeBytes"));
+      }
+      if (group == 0) {
+        beforeControl.accept(record);
+      }
+      return group > 0 && group <= shards.size()
+          ? shards.get(group - 1).propose(record)
+          : groups.get(group).propose(record);
+    } catch (IllegalArgumentException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /**
+   * Returns whether a record stores mail. Only those are rejected on a full disk, because outcomes
+   * free disk space, and so do notifications: the message that failed ends with them.
+   */
+  private static boolean storesMail(Record record) {
+    return record.hasStoreChunk()
+        || (record.hasStoreMessage() && !record.getStoreMessage().getEnvelope().hasNotification());
+  }
+
+  /** Returns the error for a group that this node has not opened yet. The caller tries again. */
+  private static NotLeaderException notOpen(int group) {
+    return new NotLeaderException("group " + group, Optional.empty());
+  }
+
+  /** Rejects records that the group cannot apply. In the log, such a record stops every replica. */
+  private static void check(int group, Record record) {
+    if (group < 0) {
+      throw new IllegalArgumentException("unknown group " + group);
+    }
+    if (record.getKindCase() == Record.KindCase.CHECKSUM) {
+      return;
+    }
+    if (group > 0) {
+      Shard.check(record);
+      return;
+    }
+    ControlRecordValidator.check(record);
+  }
+
+  @Override
+  public CompletableFuture<ClaimSubscription> subscribe(
+      int group, Attach request, ClaimListener receiver) {
+    if (group < 1) {
+      return CompletableFuture.failedFuture(
+          new IllegalArgumentException("group " + group + " is not a shard"));
+    }
+    if (group > shards.size()) {
+      return CompletableFuture.failedFuture(notOpen(group));
+    }
+    return shards
+        .get(group - 1)
+        .attach(
+            request.getNode(),
+            request.getEpoch(),
+            request.getWantedMap(),
+            request.getLimitsList(),
+            request.getHoldingList(),
+            new ClaimSession() {
+              @Override
+              public void handOut(ClaimDeliveries claims, long index) {
+                receiver.claims(claims, index);
+              }
+
+              @Override
+              public void lost() {
+                receiver.lost();
+              }
+            })
+        .thenApply(LocalPeer::subscription);
+  }
+
+  private static ClaimSubscription subscription(Shard.Subscriber subscriber) {
+    return new ClaimSubscription() {
+      @Override
+      public void credit(Map<String, Integer> wanted, List<DomainLimit> limits) {
+        subscriber.credit(wanted, limits);
+      }
+
+      @Override
+      public void close() {
+        subscriber.close();
+      }
+    };
+  }
+
+  @Override
+  public CompletableFuture<Explained> explain(Explain request) {
+    try {
+      Optional<Reason> leaderReason = leaderReason(request);
+      CompletableFuture<Explained> explained = explainer.apply(request);
+      return leaderReason
+          .map(
+              reason ->
+                  explained.thenApply(answer -> answer.toBuilder().addReasons(reason).build()))
+          .orElse(explained);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Returns the reason that the shard knows; empty if this node does not lead the shard. */
+  private Optional<Reason> leaderReason(Explain request) {
+    MessageId id = MessageId.of(request.getId());
+    return request.getClaimed() || id.shard() >= shards.size()
+        ? Optional.empty()
+        : shards.get(id.shard()).explain(id, request.getSeq());
+  }
+
+  @Override
+  public CompletableFuture<NodeAnswer> ask(NodeQuestion request) {
+    try {
+      return answerer.apply(request);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  @Override
+  public void requestSlots(RequestSlots request) {
+    sends.accept(request);
+  }
+
+  @Override
+  public void requestQuota(RequestQuota request) {
+    quotas.accept(request);
+  }
+
+  @Override
+  public void reportRefusals(RefusalReport report) {
+    refusals.accept(report);
+  }
+
+  @Override
+  public CompletableFuture<Rows> read(int group, ReadRows request) {
+    return reads.read(group, request);
+  }
+
+  @Override
+  public CompletableFuture<ReplicaStatus> status(int group, ReplicaStatusRequest request) {
+    return reads.status(group, request);
+  }
+
+  @Override
+  public CompletableFuture<AnswerFrame> checksum(int group, long token) {
+    if (group < 0 || group >= checksums.size()) {
+      return CompletableFuture.failedFuture(
+          new IllegalArgumentException("this node has not opened group " + group));
+    }
+    return checksums.get(group).of(token);
+  }
+}

@@ -1,0 +1,210 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.NodeDrains;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.raft.member.MemberList;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * Changes of the stored members of the cluster. The first change stores the members of the
+ * settings.
+ */
+public final class MemberStore {
+  private final KeyValueStore entries;
+  private final CurrentMembers current;
+  private final NodeReplicas replicas;
+
+  public MemberStore(KeyValueStore entries, NodeReplicas replicas) {
+    this.entries = entries;
+    this.current = replicas.members();
+    this.replicas = replicas;
+  }
+
+  /** Change of one member. */
+  @FunctionalInterface
+  public interface Change {
+    /**
+     * Returns the changed member, or the same one if nothing is to be done.
+     *
+     * @throws QueueException if the change is refused
+     */
+    Member apply(MemberList list) throws QueueException;
+  }
+
+  /**
+   * Changes a member. Repeats the change with the newest list if another writer was faster.
+   *
+   * @return whether the list has changed
+   */
+  public boolean change(Change change) throws QueueException {
+    return changeList(
+        list -> {
+          Member next = change.apply(list);
+          return list.member(next.name()).filter(next::equals).isPresent() ? list : list.with(next);
+        });
+  }
+
+  /** Change of the list. */
+  @FunctionalInterface
+  public interface ListChange {
+    /**
+     * Returns the next version of the list, or the same one if nothing is to be done.
+     *
+     * @throws QueueException if the change is refused
+     */
+    MemberList apply(MemberList list) throws QueueException;
+  }
+
+  /**
+   * Changes the list. Repeats the change with the newest list if another writer was faster.
+   *
+   * @return whether the list has changed
+   */
+  public boolean changeList(ListChange change) throws QueueException {
+    Collection<QueueException> refusals = new ArrayList<>();
+    boolean[] changed = {false};
+    entries.update(
+        NodeDrains.NAMESPACE,
+        ControlStateMachine.MEMBERS_KEY,
+        value -> {
+          refusals.clear();
+          changed[0] = false;
+          MemberList list = value.map(MemberList::parse).orElseGet(current::list);
+          try {
+            MemberList next = change.apply(list);
+            if (next.version() == list.version()) {
+              return value;
+            }
+            changed[0] = true;
+            int shards = Math.max(replicas.shards().size(), next.shards());
+            return Optional.of(
+                next.placed(list, ShardFactory.groups(shards)).stored().toByteString());
+          } catch (QueueException e) {
+            refusals.add(e);
+            return value;
+          }
+        });
+    for (QueueException refusal : refusals) {
+      throw refusal;
+    }
+    return changed[0];
+  }
+
+  /**
+   * Orders the removal of a member.
+   *
+   * @param successor joining node that is a voter in all groups and replaces the member
+   * @param check returns why an active member must stay; empty if it need not
+   * @return false if it was ordered before
+   * @throws QueueException if the removal is refused, or the result is unknown after the timeout
+   */
+  public boolean remove(
+      String name, Optional<String> successor, Function<String, Optional<String>> check)
+      throws QueueException {
+    return change(
+        list -> {
+          Member member = present(list, name);
+          if (member.state() == Member.State.REMOVING) {
+            return member;
+          }
+          Optional<String> refusal = majorityRefusal(list, name, successor);
+          if (refusal.isEmpty() && member.state() == Member.State.ACTIVE) {
+            refusal = check.apply(name);
+          }
+          if (refusal.isPresent()) {
+            throw refusal(refusal.get());
+          }
+          return member.with(Member.State.REMOVING);
+        });
+  }
+
+  /** Returns whether a joining node replaces a member whose removal is not ordered yet. */
+  boolean isReplacementPending(Member successor) {
+    return successor.state() == Member.State.JOINING
+        && current
+            .list()
+            .member(successor.replaces())
+            .filter(replaced -> replaced.state() != Member.State.REMOVING)
+            .filter(Member::isPresent)
+            .isPresent();
+  }
+
+  /**
+   * Returns why the member that a joining node replaces cannot be removed yet; empty if it can, or
+   * if there is none.
+   */
+  Optional<String> replacementRefusal(Member successor) {
+    return isReplacementPending(successor)
+        ? majorityRefusal(current.list(), successor.replaces(), Optional.of(successor.name()))
+        : Optional.empty();
+  }
+
+  /** Returns why a group would have no majority without a member; empty if all would have one. */
+  private Optional<String> majorityRefusal(
+      MemberList list, String name, Optional<String> successor) {
+    Set<String> remaining = new TreeSet<>(list.names(Member.State.ACTIVE));
+    successor.ifPresent(remaining::add);
+    remaining.remove(name);
+    if (remaining.isEmpty()) {
+      return Optional.of(
+          "node "
+              + name
+              + " is the last active member, so its mail would be lost; add another node"
+              + " first");
+    }
+    return majorityRefusal("the cluster", name, remaining)
+        .or(
+            () ->
+                list.placement().shards().entrySet().stream()
+                    .filter(shard -> shard.getValue().complete().contains(name))
+                    .flatMap(shard -> shardRefusal(list, shard.getKey(), name).stream())
+                    .findFirst());
+  }
+
+  private Optional<String> shardRefusal(MemberList list, String shard, String name) {
+    Set<String> remaining = list.replicas(shard);
+    remaining.removeIf(node -> node.equals(name) || !list.hasReplica(node, shard));
+    return remaining.isEmpty()
+        ? Optional.of("node " + name + " has the only complete replica of " + shard + "; try later")
+        : majorityRefusal(shard, name, remaining);
+  }
+
+  private Optional<String> majorityRefusal(String group, String name, Set<String> remaining) {
+    List<String> down = replicas.deadNodes(remaining);
+    int majority = remaining.size() / 2 + 1;
+    return remaining.size() - down.size() >= majority
+        ? Optional.empty()
+        : Optional.of(
+            "without node "
+                + name
+                + ", "
+                + group
+                + " would have no majority, because these nodes do not run: "
+                + String.join(", ", down)
+                + "; start or remove them first");
+  }
+
+  public static Member present(MemberList list, String name) throws QueueException {
+    return list.member(name).filter(Member::isPresent).orElseThrow(() -> unknown(list, name));
+  }
+
+  public static QueueException unknown(MemberList list, String name) {
+    return new QueueException(
+        Reason.UNKNOWN,
+        "unknown node " + name + "; the nodes are " + String.join(", ", list.addresses().keySet()));
+  }
+
+  public static QueueException refusal(String text) {
+    return new QueueException(Reason.INVALID, text);
+  }
+}

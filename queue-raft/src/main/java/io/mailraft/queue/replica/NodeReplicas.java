@@ -1,0 +1,759 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.api.actions.RefusalReport;
+import io.mailraft.api.link.AnswerFrame;
+import io.mailraft.api.link.Explain;
+import io.mailraft.api.link.Explained;
+import io.mailraft.api.link.NodeAnswer;
+import io.mailraft.api.link.NodeQuestion;
+import io.mailraft.api.link.RequestQuota;
+import io.mailraft.api.link.RequestSlots;
+import io.mailraft.api.log.Record;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.LeaseExpirer;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.grants.QuotaGranter;
+import io.mailraft.queue.grants.SlotGranter;
+import io.mailraft.queue.grants.SlotSpacing;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.peer.PeerClient;
+import io.mailraft.queue.peer.PeerException;
+import io.mailraft.queue.peer.PeerServer;
+import io.mailraft.queue.peer.PeerService;
+import io.mailraft.queue.peer.ReplicaChecksums;
+import io.mailraft.queue.raft.BusyException;
+import io.mailraft.queue.raft.DecisionBatcher;
+import io.mailraft.queue.raft.GroupSpec;
+import io.mailraft.queue.raft.LoggedTask;
+import io.mailraft.queue.raft.OlderNodeException;
+import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.raft.RaftHostSettings;
+import io.mailraft.queue.raft.group.GroupClock;
+import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.queue.raft.member.StorageMembership;
+import io.mailraft.queue.raft.member.StorageReplacement;
+import io.mailraft.queue.remote.RemoteGroup;
+import io.mailraft.queue.remote.ShardGroup;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.traffic.TrafficHistory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's replicas of the control group and of all shards, and the clients of their leaders.
+ * All groups share one Raft server, and one stream to each other node, on the Raft port.
+ *
+ * <p>Shards can be added while the node runs. The lists of groups and shards then grow, so they
+ * must not be copied for longer than one task.
+ */
+public final class NodeReplicas implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeReplicas.class);
+
+  private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+  private static final Duration SHARDS_INTERVAL = Duration.ofMillis(500);
+
+  private final ControlStateMachine control = new ControlStateMachine();
+  private final ShardFactory factory;
+  private final List<Shard> shards = new CopyOnWriteArrayList<>();
+  private final List<RaftGroupHandle> groups = new CopyOnWriteArrayList<>();
+  private final List<RaftGroupHandle> shardGroups = new CopyOnWriteArrayList<>();
+  private final List<ReplicaChecksums> checksums = new CopyOnWriteArrayList<>();
+  private final List<LeaderClient> clients = new CopyOnWriteArrayList<>();
+
+  /**
+   * Shards that get new mail: those that have had a leader with the format level of the cluster.
+   */
+  private final List<Shard> shardsForMail = new CopyOnWriteArrayList<>();
+
+  /** Held while an added shard is opened, and during {@link #close}. */
+  private final ReentrantLock opening = new ReentrantLock();
+
+  private final List<Consumer<String>> groupListeners = new ArrayList<>();
+
+  /** Groups of which this node has a replica. Guards the listeners, too. */
+  private final List<String> localGroups = new ArrayList<>();
+
+  private final AtomicBoolean openingShards = new AtomicBoolean();
+
+  /** Number of shards of the cluster, as stored in the file of the members. */
+  private volatile int storedShards;
+
+  private boolean closed;
+  private final Map<String, PeerClient> peerClients = new ConcurrentHashMap<>();
+  private final CurrentMembers members;
+  private final Map<Integer, Long> leaderlessSinceNanos = new HashMap<>();
+  private final ScheduledThreadPoolExecutor timer;
+  private final RaftHost host;
+  private final LocalPeer own;
+  private Optional<PeerServer> peerServer = Optional.empty();
+  private final LeaseExpirer leases;
+  private final RecordCompatibility known;
+  private final FormatUpgrade upgrade;
+  private final LeadershipPlacement placement;
+  private final String self;
+  private final String clusterName;
+  private final TrafficHistory traffic;
+
+  /** Groups of the shards. The list can grow. */
+  private final List<ShardGroup> placedGroups = new CopyOnWriteArrayList<>();
+
+  /**
+   * Opens logs and databases.
+   *
+   * @param disk monitor that stops the storage of mail on a nearly full disk
+   * @param spacings returns the rate of a throttle counter in the current cluster document
+   * @param document returns the current cluster document; empty until this node has read one
+   * @param refusals handles reports of refusals if this node leads the control group
+   * @param explainer returns what a delivery waits for on this node
+   * @param answerer answers requests about this node
+   * @param traffic counts the results of deliveries
+   * @param broken called once, with the error, if a replica has failed
+   */
+  public NodeReplicas(
+      QueueSettings settings,
+      InstantSource clock,
+      DiskSpaceMonitor disk,
+      Function<String, Optional<SlotSpacing>> spacings,
+      Supplier<Optional<ClusterDocumentSettings>> document,
+      Consumer<RefusalReport> refusals,
+      Function<Explain, CompletableFuture<Explained>> explainer,
+      Function<NodeQuestion, CompletableFuture<NodeAnswer>> answerer,
+      TrafficHistory traffic,
+      Consumer<Throwable> broken)
+      throws IOException {
+    ClusterConfig cluster = settings.cluster();
+    self = settings.node().id();
+    this.traffic = traffic;
+    timer =
+        new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name("queue-timer").factory());
+    timer.setRemoveOnCancelPolicy(true);
+    factory =
+        new ShardFactory(
+            settings,
+            clock,
+            control,
+            document,
+            shard ->
+                document
+                    .get()
+                    .map(ClusterDocumentSettings::webhooks)
+                    .flatMap(
+                        webhooks ->
+                            WebhookPositions.unread(
+                                groups.getFirst().view(), webhooks, shard, shards.size())),
+            traffic,
+            shards::size);
+    members = members(settings);
+    shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
+    shardsForMail.addAll(shards);
+    List<GroupSpec> specs = specs(control, shards);
+    host =
+        new RaftHost(
+            hostSettings(settings, members, clock),
+            members,
+            specs,
+            // Otherwise gRPC closes streams of peers that send keep-alive pings every few seconds.
+            port ->
+                port.addService(service())
+                    .permitKeepAliveTime(PeerClient.KEEP_ALIVE.toSeconds() / 2, TimeUnit.SECONDS));
+    host.onBroken(broken);
+    host.beforeOpen(this::followRemoteShards);
+    groups.add(host.group(specs.getFirst().name()));
+    addLocal(specs.getFirst().name());
+    shards.forEach(shard -> groups.add(group(shard)));
+    shardGroups.addAll(groups.subList(1, groups.size()));
+    DecisionBatcher<RequestSlots> sends =
+        SlotGranter.of(
+            groups.getFirst(), control.slots(), control.clock(), spacings, System::nanoTime, timer);
+    DecisionBatcher<RequestQuota> quotaUnits =
+        QuotaGranter.of(
+            groups.getFirst(),
+            control.quotas(),
+            counter ->
+                counter.limit(
+                    document.get().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE)),
+            this::live,
+            new GroupClock(clock, () -> groups.getFirst().applied().stampMillis()),
+            System::nanoTime,
+            timer);
+    known = new RecordCompatibility(() -> control.current().nodes().values());
+    host.onPropose(known);
+    upgrade = new FormatUpgrade(groups, control, settings.addresses().getVersion());
+    placement =
+        new LeadershipPlacement(
+            self,
+            host,
+            groups,
+            control,
+            this::unreachableNodes,
+            (node, group) -> members.list().hasReplica(node, groups.get(group).name()));
+    leases = new LeaseExpirer(groups.getFirst(), control, cluster.leaseTerm(), System::nanoTime);
+    own =
+        new LocalPeer(
+            groups,
+            shards,
+            checksums,
+            disk,
+            leases::proposing,
+            sends::add,
+            quotaUnits::add,
+            refusals,
+            explainer,
+            answerer);
+    peerServer =
+        Optional.of(
+            new PeerServer(
+                cluster.name(),
+                own,
+                (node, group, index) -> host.notifyCommit(node, groups.get(group).name(), index)));
+    clusterName = cluster.name();
+    updatePeerClients();
+    for (int number = 0; number < groups.size(); number++) {
+      connect(specs.get(number), groups.get(number));
+    }
+  }
+
+  /** Creates the group of a shard, and binds the shard to it. */
+  private ShardGroup group(Shard shard) {
+    String name = ShardFactory.group(shard).name();
+    RemoteGroup remote =
+        new RemoteGroup(
+            shard.number() + 1,
+            name,
+            () -> otherReplicas(name),
+            this::peerService,
+            this::supported,
+            traffic);
+    ShardGroup group = new ShardGroup(self, host.group(name), remote);
+    placedGroups.add(group);
+    shard.bind(group, remote);
+    return group;
+  }
+
+  /**
+   * Returns the other nodes that have a replica of a group. The first one depends on this node, so
+   * that the nodes without a replica do not all read from the same one.
+   */
+  private List<String> otherReplicas(String group) {
+    List<String> nodes = new ArrayList<>(members.addresses().keySet());
+    nodes.removeIf(node -> node.equals(self) || !members.list().hasReplica(node, group));
+    Collections.rotate(nodes, self.hashCode());
+    return nodes;
+  }
+
+  /** Uses the replicas of other nodes for the shards of which this node has none. */
+  private void followRemoteShards() {
+    for (ShardGroup group : placedGroups) {
+      if (!members.list().hasReplica(self, group.name())) {
+        LOG.info("shard has no replica on this node group={}", group.name());
+        group.useRemote();
+      } else {
+        addLocal(group.name());
+      }
+    }
+  }
+
+  private void addLocal(String group) {
+    synchronized (localGroups) {
+      localGroups.add(group);
+      groupListeners.forEach(listener -> listener.accept(group));
+    }
+  }
+
+  private Record supported(Record record, int level) throws OlderNodeException, BusyException {
+    return known.admit(record, level);
+  }
+
+  /** Creates the client of a group, and the handler of its checksums. */
+  private void connect(GroupSpec spec, RaftGroupHandle group) {
+    ReplicaChecksums taken = new ReplicaChecksums(spec.replicatedState().tables());
+    group.onChecksum(taken::take);
+    checksums.add(taken);
+    clients.add(new LeaderClient(clients.size(), group, own, peerClients, timer));
+  }
+
+  /**
+   * Returns the number of shards at the start of a node. {@code cluster.shards} has an effect only
+   * at the first start. Otherwise, nodes with different settings would have different shards.
+   */
+  public static int shards(QueueSettings settings, CurrentMembers members) throws IOException {
+    int opened = Math.max(0, StorageMembership.groups(directory(settings)).size() - 1);
+    int placed = members.list().placement().shards().size();
+    int known = Math.max(opened, Math.max(placed, members.list().shards()));
+    int configured = settings.cluster().shards();
+    if (known > 0 && configured > known) {
+      LOG.warn(
+          "cluster.shards has an effect only at the first start, ignored; add shards with \"mailraft"
+              + " shards --increase-to {}\" shards={}",
+          configured,
+          known);
+    }
+    return known == 0 ? configured : known;
+  }
+
+  /**
+   * Opens the shards that are added to the cluster from now on.
+   *
+   * @param added called with each one when its group is open on this node
+   */
+  public void followShards(Consumer<Shard> added) {
+    // The listener is called after the list is on disk. So the next start also opens the shards.
+    members.onChange(list -> storedShards = list.shards());
+    every(SHARDS_INTERVAL, () -> reviewShards(added));
+  }
+
+  private void reviewShards(Consumer<Shard> added) {
+    while (shardsForMail.size() < shards.size() && isReady(shardsForMail.size())) {
+      Shard shard = shards.get(shardsForMail.size());
+      shardsForMail.add(shard);
+      LOG.info("added shard gets new mail shard={}", shard.number());
+    }
+    boolean isDue = shards.size() < storedShards || placedGroups.stream().anyMatch(this::isCopying);
+    if (isDue && host.isOpen() && openingShards.compareAndSet(false, true)) {
+      Thread.ofVirtual()
+          .name("shards")
+          .start(new LoggedTask("opening of shards", () -> openShards(added)));
+    }
+  }
+
+  /** Returns whether this node is to get a replica of a shard. */
+  private boolean isCopying(ShardGroup group) {
+    return group.isRemote() && members.list().replicas(group.name()).contains(self);
+  }
+
+  /** Returns whether a shard can store all fields of records. */
+  private boolean isReady(int shard) {
+    RaftGroupHandle group = groups.get(shard + 1);
+    return group.leader().isPresent()
+        && group.applied().level() >= groups.getFirst().applied().level();
+  }
+
+  private void openShards(Consumer<Shard> added) {
+    opening.lock();
+    try {
+      while (!closed && shards.size() < storedShards) {
+        Shard shard = factory.create(shards.size());
+        GroupSpec spec = ShardFactory.group(shard);
+        var _ = host.addGroup(spec);
+        ShardGroup group = group(shard);
+        connect(spec, group);
+        groups.add(group);
+        if (!members.list().hasReplica(self, spec.name())) {
+          group.useRemote();
+        } else if (host.open(spec.name())) {
+          addLocal(spec.name());
+        } else {
+          return;
+        }
+        shards.add(shard);
+        shardGroups.add(group);
+        added.accept(shard);
+        LOG.info("added shard is open shard={}", shard.number());
+      }
+      if (!closed) {
+        copyShards();
+      }
+    } finally {
+      opening.unlock();
+      openingShards.set(false);
+    }
+  }
+
+  /** Opens the replicas that this node gets, and uses those that have copied all data. */
+  private void copyShards() {
+    for (ShardGroup group : placedGroups) {
+      if (isCopying(group)) {
+        if (!host.isOpen(group.name())) {
+          LOG.info("copying a shard group={}", group.name());
+          if (!host.open(group.name())) {
+            return;
+          }
+        }
+        if (group.useReplica()) {
+          addLocal(group.name());
+          LOG.info("shard copied group={}", group.name());
+        }
+      }
+    }
+  }
+
+  /**
+   * Reads the members of the cluster.
+   *
+   * @throws RemovedNodeException if this node was removed from the cluster
+   */
+  public static CurrentMembers members(QueueSettings settings) throws IOException {
+    StorageReplacement.completeInterrupted(directory(settings));
+    CurrentMembers members = CurrentMembers.open(directory(settings), firstMembers(settings));
+    members.checkMember(settings.node().id());
+    List<String> others =
+        settings.cluster().peers().keySet().stream()
+            .filter(node -> members.list().member(node).isEmpty())
+            .sorted()
+            .toList();
+    if (!others.isEmpty()) {
+      LOG.warn(
+          "cluster.peers has nodes that are not members, ignored; add them with \"mailraft node join\""
+              + " nodes={}",
+          String.join(",", others));
+    }
+    int replicas = settings.cluster().replicas();
+    if (members.list().placement().replicas() != replicas && replicas != ClusterConfig.REPLICAS) {
+      LOG.warn(
+          "cluster.replicas has an effect only at the first start, ignored; use \"mailraft shards"
+              + " --replicas {}\" replicas={}",
+          replicas,
+          members.list().placement().replicas());
+    }
+    return members;
+  }
+
+  /** Returns the members of a new cluster with these settings. */
+  public static MemberList firstMembers(QueueSettings settings) {
+    ClusterConfig cluster = settings.cluster();
+    return MemberList.of(cluster.peers())
+        .first(cluster.replicas(), ShardFactory.groups(cluster.shards()));
+  }
+
+  /**
+   * Creates clients of new members, and closes those of removed ones. The client of a member whose
+   * address has changed is replaced when the old address does not answer any more.
+   */
+  private synchronized void updatePeerClients() {
+    Map<String, HostPort> addresses = members.addresses();
+    peerClients.forEach(
+        (peer, client) -> {
+          HostPort address = addresses.get(peer);
+          if (address == null || (!client.address().equals(address) && client.isUnreachable())) {
+            peerClients.remove(peer);
+            client.close();
+          }
+        });
+    addresses.forEach(
+        (peer, address) -> {
+          if (!peer.equals(self) && !peerClients.containsKey(peer)) {
+            peerClients.put(
+                peer, new PeerClient(self, clusterName, peer, address, host.clientTls()));
+          }
+        });
+  }
+
+  /** Returns the lease epochs of the live nodes by node number. */
+  private Map<Integer, Long> live() {
+    return control.current().nodes().values().stream()
+        .filter(NodeRecord::live)
+        .collect(Collectors.toMap(NodeRecord::number, NodeRecord::epoch));
+  }
+
+  /** Returns the directory of the logs and databases. */
+  public static Path directory(QueueSettings settings) {
+    return settings.node().dataDir().resolve("raft");
+  }
+
+  /** Returns the specification of all groups: the control group, then the shards in order. */
+  public static List<GroupSpec> specs(ControlStateMachine control, List<Shard> shards) {
+    List<GroupSpec> specs = new ArrayList<>();
+    specs.add(ShardFactory.group(control));
+    shards.forEach(shard -> specs.add(ShardFactory.group(shard)));
+    return specs;
+  }
+
+  public static RaftHostSettings hostSettings(
+      QueueSettings settings, CurrentMembers members, InstantSource clock) {
+    ClusterConfig cluster = settings.cluster();
+    return new RaftHostSettings(
+        settings.node().id(),
+        members.addresses(),
+        cluster.name(),
+        directory(settings),
+        cluster.electionTimeout(),
+        cluster.tls(),
+        cluster.secretFile(),
+        settings.queue().snapshotLogBytes(),
+        settings.queue().memoryBytes(),
+        clock);
+  }
+
+  /** Returns the peer service. Called when the port opens, in {@link #start}. */
+  private ServerServiceDefinition service() {
+    return peerServer.orElseThrow().definition();
+  }
+
+  /**
+   * Starts the Raft server.
+   *
+   * @throws IOException if its port cannot be used
+   */
+  public void start() throws IOException {
+    leases.start();
+    upgrade.start();
+    every(Duration.ofMillis(500), this::watchLeaders);
+    every(Duration.ofSeconds(1), upgrade::raise);
+    every(LeadershipPlacement.INTERVAL, placement::review);
+    control.onChange(state -> members.update(state.members()));
+    every(Duration.ofSeconds(1), this::connectPeers);
+    every(Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
+    host.start();
+  }
+
+  private void connectPeers() {
+    updatePeerClients();
+    peerClients.values().forEach(PeerClient::connect);
+  }
+
+  /** Runs an action periodically on the timer thread of the queue. The action must not block. */
+  public void every(Duration period, Runnable action) {
+    LoggedTask guarded = new LoggedTask("queue timer", action);
+    var _ = timer.scheduleWithFixedDelay(guarded, 0, period.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized void watchLeaders() {
+    for (int number = 0; number < groups.size(); number++) {
+      if (groups.get(number).leader().isPresent()) {
+        leaderlessSinceNanos.remove(number);
+      } else {
+        leaderlessSinceNanos.putIfAbsent(number, System.nanoTime());
+      }
+    }
+  }
+
+  /** Returns for how long the leader of a shard has been unknown. */
+  public synchronized Duration leaderlessFor(int shard) {
+    Long since = leaderlessSinceNanos.get(shard + 1);
+    // A leader may have been elected since the last run of watchLeaders.
+    return since == null || groups.get(shard + 1).leader().isPresent()
+        ? Duration.ZERO
+        : Duration.ofNanos(System.nanoTime() - since);
+  }
+
+  /** Returns the other nodes that refuse connections or do not answer, sorted. */
+  public List<String> unreachableNodes() {
+    return peerClients.entrySet().stream()
+        .filter(peer -> peer.getValue().isUnreachable())
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
+  }
+
+  /** Returns whether there is a connection to a node, or it is this one. */
+  boolean isConnected(String node) {
+    PeerClient client = peerClients.get(node);
+    return node.equals(self) || (client != null && client.isConnected());
+  }
+
+  /** Returns which of these nodes hold no lease or cannot be reached, sorted. */
+  List<String> deadNodes(Set<String> nodes) {
+    List<String> unreachable = unreachableNodes();
+    return nodes.stream()
+        .filter(
+            node ->
+                unreachable.contains(node)
+                    || control.current().node(node).filter(NodeRecord::live).isEmpty())
+        .sorted()
+        .toList();
+  }
+
+  public CurrentMembers members() {
+    return members;
+  }
+
+  public RecordCompatibility known() {
+    return known;
+  }
+
+  public FormatUpgrade upgrade() {
+    return upgrade;
+  }
+
+  public ControlStateMachine control() {
+    return control;
+  }
+
+  /** Returns the open shards. The list can grow. */
+  public List<Shard> shards() {
+    return shards;
+  }
+
+  /** Returns the shards for new mail. The list can grow. */
+  public List<Shard> shardsForMail() {
+    return shardsForMail;
+  }
+
+  /** Returns the groups of the open shards. The list can grow. */
+  public List<RaftGroupHandle> shardGroups() {
+    return shardGroups;
+  }
+
+  /**
+   * Returns whether every shard of the cluster is open on this node, and has a leader. A majority
+   * of the nodes has opened it then.
+   */
+  boolean hasAllShards() {
+    return shards.size() >= control.current().members().shards()
+        && groups.stream().allMatch(group -> group.leader().isPresent());
+  }
+
+  /** Returns the control group, then the shards. The list can grow. */
+  public List<RaftGroupHandle> groups() {
+    return groups;
+  }
+
+  public LeaderClient controlClient() {
+    return clients.getFirst();
+  }
+
+  /**
+   * Returns the client of a group.
+   *
+   * @param group 0 for the control group, n for shard n - 1
+   */
+  LeaderClient client(int group) {
+    return clients.get(group);
+  }
+
+  public LeaderClient shardClient(int shard) {
+    return clients.get(shard + 1);
+  }
+
+  public RaftHost host() {
+    return host;
+  }
+
+  /**
+   * Returns the entries by which each replica is behind. Replicas that are not used yet are left
+   * out.
+   */
+  Map<String, Long> lags() {
+    Map<String, Long> lags = host.lags();
+    placedGroups.stream().filter(ShardGroup::isRemote).map(ShardGroup::name).forEach(lags::remove);
+    return lags;
+  }
+
+  public ScheduledThreadPoolExecutor timer() {
+    return timer;
+  }
+
+  /** Returns the service of a node: this one or another. */
+  public PeerService peerService(String node) {
+    PeerClient client = peerClients.get(node);
+    return client == null ? own : client;
+  }
+
+  /**
+   * Makes every replica of a group compute its checksum at the same log index. Completes when the
+   * record is committed; exceptionally with a {@link QueueException} if the group has no leader
+   * before the timeout.
+   */
+  CompletableFuture<Void> takeChecksum(int group, long token, Duration timeout) {
+    Record record =
+        Record.newBuilder()
+            .setChecksum(io.mailraft.api.log.Checksum.newBuilder().setToken(token))
+            .build();
+    return clients.get(group).submit(record, timeout).thenAccept(_ -> {});
+  }
+
+  /**
+   * Requests the checksum of a node's replica. After a connection failure the request is repeated
+   * for {@link #RECONNECT_TIMEOUT}, because the broken stream may belong to an earlier process of
+   * the node.
+   */
+  CompletableFuture<AnswerFrame> requestChecksum(String node, int group, long token) {
+    return requestChecksum(node, group, token, System.nanoTime() + RECONNECT_TIMEOUT.toNanos());
+  }
+
+  private CompletableFuture<AnswerFrame> requestChecksum(
+      String node, int group, long token, long endNanos) {
+    return peerService(node)
+        .checksum(group, token)
+        .exceptionallyCompose(
+            failure -> {
+              Throwable cause =
+                  failure instanceof CompletionException && failure.getCause() != null
+                      ? failure.getCause()
+                      : failure;
+              if (!(cause instanceof PeerException) || System.nanoTime() - endNanos >= 0) {
+                return CompletableFuture.failedFuture(cause);
+              }
+              return CompletableFuture.completedFuture(token)
+                  .thenComposeAsync(
+                      same -> requestChecksum(node, group, same, endNanos),
+                      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
+            });
+  }
+
+  /** Transfers the leadership of all groups that this node leads, if other nodes accept in time. */
+  public void handOverLeadership(Duration timeout) {
+    host.transferLeadership(timeout, control.current().drains().keySet());
+  }
+
+  /** See {@link Queue#setStalled}. */
+  public void setStalled(boolean stalled) {
+    placement.setStalled(stalled);
+  }
+
+  /** See {@link ReplicaHealth#onGroup}. */
+  void onGroup(Consumer<String> listener) {
+    synchronized (localGroups) {
+      groupListeners.add(listener);
+      localGroups.forEach(listener);
+    }
+  }
+
+  /** Opens no more added shards. */
+  public void stopFollowing() {
+    opening.lock();
+    try {
+      closed = true;
+    } finally {
+      opening.unlock();
+    }
+  }
+
+  @Override
+  public void close() {
+    stopFollowing();
+    clients.forEach(LeaderClient::close);
+    shards.forEach(Shard::close);
+    placedGroups.forEach(ShardGroup::close);
+    leases.close();
+    peerClients.values().forEach(PeerClient::close);
+    host.close();
+    checksums.forEach(ReplicaChecksums::close);
+    timer.shutdownNow();
+  }
+}

@@ -1,0 +1,101 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.queue.raft.GroupMetrics;
+import io.mailraft.queue.shard.Shard;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Health of this node's replicas, for metrics and the readiness check. Thread-safe. {@link #groups}
+ * reads directories.
+ */
+public final class ReplicaHealth {
+  /**
+   * Maximum number of log entries that a replica of a ready node can be behind. Under load an entry
+   * holds some hundred messages, so applying this many takes seconds.
+   */
+  public static final long LAG_ENTRIES_MAX = 1000;
+
+  private final NodeReplicas replicas;
+
+  public ReplicaHealth(NodeReplicas replicas) {
+    this.replicas = replicas;
+  }
+
+  /** Returns metrics of all replicas: the control group, then the shards. */
+  public List<GroupMetrics> groups() {
+    return replicas.host().metrics();
+  }
+
+  /** Returns the other nodes that refuse connections or do not answer, sorted. */
+  public List<String> unreachableNodes() {
+    return replicas.unreachableNodes();
+  }
+
+  /** Returns the size of the databases' block cache, including the write buffers charged to it. */
+  public long cacheBytes() {
+    return replicas.host().cacheBytes();
+  }
+
+  /**
+   * Returns since when the oldest queued, claimed or deferred delivery of each zone is due, as Unix
+   * time in milliseconds. A delivery is due from the start of its upload, or from the requested
+   * time of sending. Zones without such deliveries are missing. The result is empty for some time
+   * after the start of this node, until it has counted the deliveries of all shards.
+   */
+  public Optional<Map<String, Long>> oldest() {
+    Map<String, Long> oldest = new TreeMap<>();
+    for (Shard shard : replicas.shards()) {
+      Optional<Map<String, Long>> counted = shard.oldest();
+      if (counted.isEmpty()) {
+        return Optional.empty();
+      }
+      counted.get().forEach((zone, at) -> oldest.merge(zone, at, Math::min));
+    }
+    return Optional.of(oldest);
+  }
+
+  /**
+   * Returns which replica is too far behind for this node to be ready, and how far; empty if none
+   * is. Does not read the disk, because it is called often.
+   */
+  public Optional<String> laggingReplica() {
+    return laggingReplica(replicas.lags());
+  }
+
+  static Optional<String> laggingReplica(Map<String, Long> lags) {
+    return lags.entrySet().stream()
+        .filter(lag -> lag.getValue() > LAG_ENTRIES_MAX)
+        .findFirst()
+        .map(
+            lag ->
+                "the replica of "
+                    + lag.getKey()
+                    + " is "
+                    + lag.getValue()
+                    + " log entries behind (limit "
+                    + LAG_ENTRIES_MAX
+                    + ")");
+  }
+
+  /**
+   * Registers a listener for the names of the groups of which this node has a replica. It is called
+   * with each present group, and later with each added one.
+   */
+  public void onGroup(Consumer<String> listener) {
+    replicas.onGroup(listener);
+  }
+
+  /**
+   * Registers a listener for the commit latency of the log entries that this node proposed as
+   * leader. The listener receives the group and the nanoseconds from the proposal until this node
+   * has applied the entry. Threads of Raft call the listener.
+   */
+  public void onCommitted(ObjLongConsumer<String> listener) {
+    replicas.host().onCommitted(listener);
+  }
+}

@@ -1,0 +1,87 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.GroupSpec;
+import io.mailraft.queue.shard.ExpirySettings;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.ShardSettings;
+import io.mailraft.queue.shard.UnreadEvents;
+import io.mailraft.queue.traffic.TrafficHistory;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Factory of the shards of this node. They are not yet bound to their Raft groups.
+ *
+ * @param document returns the current cluster document; empty until this node has read one
+ * @param unread returns the events of a shard that webhooks still need
+ * @param traffic counts the results of deliveries
+ * @param number returns the number of shards, which share the space for timelines and lanes
+ */
+public record ShardFactory(
+    QueueSettings settings,
+    InstantSource clock,
+    ControlStateMachine control,
+    Supplier<Optional<ClusterDocumentSettings>> document,
+    IntFunction<Optional<UnreadEvents>> unread,
+    TrafficHistory traffic,
+    IntSupplier number) {
+  private static final String GROUP = "shard-";
+
+  /** Creates a factory for replicas that do not deliver mail. */
+  public static ShardFactory ofIdleNode(
+      QueueSettings settings, InstantSource clock, ControlStateMachine control) {
+    return new ShardFactory(
+        settings,
+        clock,
+        control,
+        Optional::empty,
+        shard -> Optional.empty(),
+        new TrafficHistory(),
+        () -> 1);
+  }
+
+  public Shard create(int shard) {
+    return new Shard(
+        shard,
+        settings.node().id(),
+        new ShardSettings(
+            settings.queue().rememberEnded(),
+            settings.queue().uploadTimeout(),
+            settings.queue().timeline().keep(),
+            () -> settings.queue().timeline().maxBytes() / number.getAsInt(),
+            () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
+            () -> unread.apply(shard),
+            () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt()),
+        clock,
+        control,
+        traffic);
+  }
+
+  /** Returns the specification of the control group. */
+  public static GroupSpec group(ControlStateMachine control) {
+    return new GroupSpec("control", control);
+  }
+
+  /** Returns the specification of the group of a shard. */
+  public static GroupSpec group(Shard shard) {
+    return new GroupSpec(GROUP + shard.number(), shard.replicatedState());
+  }
+
+  /** Returns the names of the groups of the first shards, in order. */
+  public static List<String> groups(int shards) {
+    return IntStream.range(0, shards).mapToObj(shard -> GROUP + shard).toList();
+  }
+
+  /** Returns the number of the shard with a group of this name. */
+  public static int number(String group) {
+    return Integer.parseInt(group.substring(GROUP.length()));
+  }
+}

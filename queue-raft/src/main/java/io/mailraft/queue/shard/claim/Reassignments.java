@@ -1,0 +1,318 @@
+package io.mailraft.queue.shard.claim;
+
+import io.mailraft.api.log.Others;
+import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.Lane;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Deliveries that a node returned during an attempt, either because they must be sent from a source
+ * of another node, or because none of its own sources can be used. Guarded by the lock of the
+ * {@code ClaimScheduler}.
+ *
+ * <p>Such a delivery does not take part in the rotation of its lane. It waits up to two minutes
+ * until the other node has room; then any node can claim it. A claim carries {@link Others}, which
+ * indicates whether other nodes are left for the delivery. A request for a particular source counts
+ * once in an attempt. A node that cannot send the delivery does not get it again while another node
+ * has not tried. So the attempt ends at the last node at the latest, by a transmission or a
+ * deferral. A new leader does not know earlier returns, so a node may have to return a delivery
+ * again.
+ *
+ * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, of which only the head is
+ * checked, and by node and lane. One plan checks only a few lanes for which a node has no room.
+ */
+public final class Reassignments {
+  /**
+   * Maximum number of waiting deliveries. Beyond it, any node with room gets a delivery and must
+   * not return it.
+   */
+  static final int MAX = 10_000;
+
+  /**
+   * Maximum number of attempts that are tracked: those of waiting deliveries, and of those that
+   * were claimed again.
+   */
+  private static final int ATTEMPTS_MAX = 5 * MAX;
+
+  private static final int MISSES_MAX = 16;
+  private static final long WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+  /** State of the nodes. */
+  public interface Nodes {
+    /** Returns whether a node can get claims. */
+    boolean mayClaim(int node);
+
+    /** Returns how many more claims of a lane a node has room for. */
+    int room(int node, Lane lane);
+
+    /** Returns a node that serves the zone of the lane and is not excluded. */
+    OptionalInt otherNode(Lane lane, Set<Integer> excluded);
+  }
+
+  /**
+   * Delivery that waits for a node.
+   *
+   * @param source source of that node from which the delivery must be sent; empty if any source
+   *     will do
+   */
+  public record Reassignment(
+      DeliveryId delivery, Lane lane, int node, Optional<String> source, long untilNanos) {}
+
+  /** Reason for which a node returned a delivery that is about to be queued. */
+  private record Request(Optional<String> source, OptionalInt owner, boolean unfit) {}
+
+  /** Attempt during which a node returned the delivery. */
+  private static final class Attempt {
+    /** Nodes that cannot send the delivery, or had no room in time. */
+    private final Set<Integer> unfit = new HashSet<>(2);
+
+    private boolean last;
+  }
+
+  private final Nodes nodes;
+  private final LongSupplier nanoClock;
+  private final Map<DeliveryId, Request> requests = new HashMap<>();
+  private final LinkedHashMap<DeliveryId, Attempt> attempts = new LinkedHashMap<>();
+
+  /** Waiting deliveries, the earliest deadline first. */
+  private final LinkedHashMap<DeliveryId, Reassignment> waiting = new LinkedHashMap<>();
+
+  private final Map<Integer, LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>>> byNode =
+      new HashMap<>();
+  private volatile boolean any;
+
+  /**
+   * @param nanoClock monotonic time, nanoseconds
+   */
+  public Reassignments(Nodes nodes, LongSupplier nanoClock) {
+    this.nodes = nodes;
+    this.nanoClock = nanoClock;
+  }
+
+  /** Called before a returned delivery is queued, if the owner of a source must send it. */
+  public void announce(DeliveryId delivery, String source, OptionalInt owner) {
+    requests.put(delivery, new Request(Optional.of(source), owner, false));
+  }
+
+  /** Called before a returned delivery is queued, if any other node must send it. */
+  public void announceUnfit(DeliveryId delivery) {
+    requests.put(delivery, new Request(Optional.empty(), OptionalInt.empty(), true));
+  }
+
+  /**
+   * Called when a claim ended. The attempt ended as well, unless the delivery was returned for
+   * another node.
+   */
+  public void unclaimed(DeliveryId delivery, int node) {
+    Request request = requests.get(delivery);
+    if (request == null) {
+      attempts.remove(delivery);
+      return;
+    }
+    Attempt attempt = attempts.computeIfAbsent(delivery, key -> new Attempt());
+    if (request.unfit()) {
+      attempt.unfit.add(node);
+    }
+    if (attempts.size() > ATTEMPTS_MAX) {
+      attempts.pollFirstEntry();
+    }
+  }
+
+  /**
+   * Called when a delivery was queued.
+   *
+   * @return whether the delivery waits here for another node
+   */
+  public boolean queued(Lane lane, DeliveryId delivery) {
+    Request request = requests.remove(delivery);
+    // If the delivery already waits, that entry belongs to a lane that the delivery has left.
+    remove(delivery);
+    Attempt attempt = attempts.get(delivery);
+    if (request == null || attempt == null) {
+      return false;
+    }
+    if (waiting.size() >= MAX) {
+      attempt.last = true;
+      return false;
+    }
+    OptionalInt node = request.unfit() ? nodes.otherNode(lane, attempt.unfit) : request.owner();
+    if (node.isEmpty() || !nodes.mayClaim(node.getAsInt())) {
+      return false;
+    }
+    Reassignment reassignment =
+        new Reassignment(
+            delivery, lane, node.getAsInt(), request.source(), nanoClock.getAsLong() + WAIT_NANOS);
+    waiting.put(delivery, reassignment);
+    byNode
+        .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
+        .computeIfAbsent(lane, key -> new LinkedHashMap<>())
+        .put(delivery, reassignment);
+    any = true;
+    return true;
+  }
+
+  /** Returns whether other nodes are left for a delivery that a node has claimed. */
+  public Others others(DeliveryId delivery, Lane lane, int node) {
+    Attempt attempt = attempts.get(delivery);
+    if (attempt == null) {
+      return Others.ALL_OTHERS;
+    }
+    if (attempt.last) {
+      return Others.NO_OTHERS;
+    }
+    Set<Integer> excluded = new HashSet<>(attempt.unfit);
+    excluded.add(node);
+    return nodes.otherNode(lane, excluded).isPresent() ? Others.OTHERS_LEFT : Others.NO_OTHERS;
+  }
+
+  public boolean contains(DeliveryId delivery) {
+    return waiting.containsKey(delivery);
+  }
+
+  /** Returns the status of a waiting delivery; empty if the delivery does not wait here. */
+  public Optional<ReassignmentStatus> find(DeliveryId delivery) {
+    Reassignment reassignment = waiting.get(delivery);
+    if (reassignment == null) {
+      return Optional.empty();
+    }
+    Attempt attempt = attempts.get(delivery);
+    long left = reassignment.untilNanos() - nanoClock.getAsLong();
+    return Optional.of(
+        new ReassignmentStatus(
+            reassignment.node(),
+            reassignment.source(),
+            attempt == null ? Collections.emptySortedSet() : new TreeSet<>(attempt.unfit),
+            Duration.ofNanos(WAIT_NANOS - left),
+            Duration.ofNanos(left)));
+  }
+
+  /** Removes a delivery, if it waits here. */
+  public void remove(DeliveryId delivery) {
+    Reassignment reassignment = waiting.remove(delivery);
+    if (reassignment != null) {
+      LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes =
+          byNode.get(reassignment.node());
+      if (lanes != null) {
+        LinkedHashMap<DeliveryId, Reassignment> deliveries = lanes.get(reassignment.lane());
+        if (deliveries != null && deliveries.remove(delivery) != null && deliveries.isEmpty()) {
+          lanes.remove(reassignment.lane());
+        }
+        if (lanes.isEmpty()) {
+          byNode.remove(reassignment.node());
+        }
+      }
+      any = !waiting.isEmpty();
+    }
+  }
+
+  /** Returns whether any delivery waits. Any thread can call this method. */
+  public boolean any() {
+    return any;
+  }
+
+  /**
+   * Called when a node may have room for a lane. The waiting deliveries of the lane are checked
+   * first.
+   */
+  public void moveToFront(int node, Lane lane) {
+    LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.get(node);
+    LinkedHashMap<DeliveryId, Reassignment> deliveries = lanes == null ? null : lanes.get(lane);
+    if (lanes != null && deliveries != null) {
+      lanes.putFirst(lane, deliveries);
+    }
+  }
+
+  /**
+   * Removes deliveries whose node has room, and passes them to {@code claim} until it returns
+   * false.
+   */
+  public void assign(Predicate<Reassignment> claim) {
+    boolean more = true;
+    for (int node : List.copyOf(byNode.keySet())) {
+      more = more && assign(node, claim);
+    }
+  }
+
+  private boolean assign(int node, Predicate<Reassignment> claim) {
+    int misses = 0;
+    for (LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.get(node);
+        lanes != null && misses < Math.min(MISSES_MAX, lanes.size());
+        lanes = byNode.get(node)) {
+      Map.Entry<Lane, LinkedHashMap<DeliveryId, Reassignment>> first =
+          lanes.entrySet().iterator().next();
+      Lane lane = first.getKey();
+      LinkedHashMap<DeliveryId, Reassignment> deliveries = first.getValue();
+      if (nodes.room(node, lane) <= 0) {
+        misses++;
+        lanes.putLast(lane, deliveries);
+      } else {
+        misses = 0;
+        Reassignment reassignment = deliveries.values().iterator().next();
+        remove(reassignment.delivery());
+        // Move the lane to the end, because lanes take turns.
+        if (!deliveries.isEmpty()) {
+          lanes.putLast(lane, deliveries);
+        }
+        if (!claim.test(reassignment)) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Removes and returns deliveries that waited for two minutes, or whose node cannot get claims any
+   * more.
+   */
+  public Collection<Reassignment> takeExpired() {
+    long now = nanoClock.getAsLong();
+    List<Reassignment> expired = new ArrayList<>(0);
+    for (Reassignment oldest : waiting.values()) {
+      if (now - oldest.untilNanos() < 0) {
+        break;
+      }
+      expired.add(oldest);
+    }
+    expired.forEach(one -> remove(one.delivery()));
+    for (int node : List.copyOf(byNode.keySet())) {
+      if (!nodes.mayClaim(node)) {
+        LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.remove(node);
+        if (lanes != null) {
+          lanes.values().forEach(deliveries -> expired.addAll(deliveries.values()));
+        }
+      }
+    }
+    for (Reassignment one : expired) {
+      remove(one.delivery());
+      Attempt attempt = attempts.get(one.delivery());
+      if (attempt != null) {
+        attempt.unfit.add(one.node());
+      }
+    }
+    return expired;
+  }
+
+  public void clear() {
+    requests.clear();
+    attempts.clear();
+    waiting.clear();
+    byNode.clear();
+    any = false;
+  }
+}

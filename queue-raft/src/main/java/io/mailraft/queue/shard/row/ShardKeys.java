@@ -1,0 +1,385 @@
+package io.mailraft.queue.shard.row;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.api.log.NotificationRef;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.store.Table;
+import io.mailraft.queue.store.Table.Removal;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Tables of a shard and the keys of their rows. Numbers in keys are big-endian, so rows are sorted
+ * by number.
+ *
+ * <pre>
+ * message   id                          StoredMessage      open messages
+ * body      id, chunk number            ContentRow         content, until the message ends
+ * upload    id                          StoredUpload       chunks that are not visible yet
+ * open      id                          int                number of open deliveries, if a message
+ *                                                          has several
+ * delivery  id, seq                     StoredDelivery     open deliveries, and ended ones with a
+ *                                                          timeline
+ * ready     zone 0 domain 0 id, seq     since              queued deliveries, oldest message first
+ * claim     id, seq                     StoredClaim        claimed deliveries
+ * due       millis, id, seq             zone 0 domain,     deferred deliveries by the time of their
+ *                                       0, since           next attempt
+ * ended     id                          StoredMessage      ended messages; only the time of the end
+ *                                                          after their timeline was removed
+ * expiry    millis, id                  recipients (int)   ended messages with a timeline, by the
+ *                                                          time of their end
+ * bare      millis, id                  -                  ended messages without a timeline, by
+ *                                                          the time of their end
+ * event     id, log index, ordinal      StoredEvent        timelines
+ * feed      log index                   EventRow           event stream: the events of an entry
+ * find      SearchRow                   -                  messages by sender, recipient, tag and
+ *                                                          subject
+ * history   1                           StoredHistory      totals of the message history
+ * history   2                           StoredExpiryClock  start of the waiting time for expiry
+ * history   3, id                       StoredNotifications  open notifications of a message
+ * history   4, millis, id, kind, seq    StoredNotification   open notification, by the time at
+ *                                                          which it is written
+ * history   5                           id                 all open messages with lower ids were
+ *                                                          checked for delays
+ * history   6, millis, id               -                  later checks of single messages
+ * history   7, millis, id               -                  messages with a time at which their open
+ *                                                          deliveries expire
+ * history   9, id, seq                  -                  deliveries that are held as poison
+ * counter   zone 0 domain               StoredCounter      open deliveries by state
+ * fence     node number                 StoredFence        lease epochs
+ * key       hash                        stem, fingerprint  idempotency keys
+ * key-age   millis, hash                -                  idempotency keys by the time of their
+ *                                                          message
+ * </pre>
+ *
+ * <p>{@code since} is the time since which a delivery waits for an attempt. It is only set if the
+ * message was to be sent later.
+ */
+public final class ShardKeys {
+  public static final Table MESSAGE = new Table("message", Removal.ONCE, false);
+  public static final Table BODY = new Table("body", Removal.ONCE, true);
+  public static final Table UPLOAD = new Table("upload", Removal.ANY, false);
+  public static final Table OPEN = new Table("open", Removal.ANY, false);
+  public static final Table DELIVERY = new Table("delivery", Removal.ANY, false);
+  public static final Table READY = Table.queue("ready");
+  public static final Table CLAIM = Table.queue("claim");
+  public static final Table DUE = Table.queue("due");
+  public static final Table ENDED = new Table("ended", Removal.ONCE, false);
+  public static final Table EXPIRY = Table.queue("expiry");
+  public static final Table BARE = Table.queue("bare");
+  public static final Table EVENT = new Table("event", Removal.ONCE, false);
+  public static final Table FEED = Table.queue("feed");
+  public static final Table FIND = new Table("find", Removal.ONCE, false);
+  public static final Table HISTORY = new Table("history", Removal.ANY, false);
+  public static final Table COUNTER = new Table("counter", Removal.ANY, false);
+  public static final Table FENCE = new Table("fence", Removal.ANY, false);
+  public static final Table KEY = new Table("key", Removal.ONCE, false);
+  public static final Table KEY_AGE = Table.queue("key-age");
+
+  public static final List<Table> ALL =
+      List.of(
+          MESSAGE, BODY, UPLOAD, OPEN, DELIVERY, READY, CLAIM, DUE, ENDED, EXPIRY, BARE, EVENT,
+          FEED, FIND, HISTORY, COUNTER, FENCE, KEY, KEY_AGE);
+
+  public static final byte[] NONE = new byte[0];
+  public static final byte[] FIRST = new byte[0];
+  public static final byte[] FIRST_ROW = {1};
+  static final byte[] EXPIRY_CLOCK = {2};
+  private static final byte NOTIFICATIONS = 3;
+  private static final byte NOTIFICATION = 4;
+  public static final byte[] DELAY_CHECK = {5};
+  private static final byte LATER_CHECK = 6;
+  private static final byte DEADLINE = 7;
+  private static final byte ORDER = 8;
+  public static final byte[] ORDERS_FIRST = {ORDER};
+  public static final byte[] ORDERS_END = {ORDER + 1};
+  private static final byte POISON = 9;
+  public static final byte[] POISON_FIRST = {POISON};
+  public static final byte[] POISON_END = {POISON + 1};
+
+  private static final int ID = MessageId.BYTES;
+  private static final int NOTIFICATION_BYTES = 1 + Long.BYTES + ID + 1 + Integer.BYTES;
+  private static final int EVENT_BYTES = ID + Long.BYTES + Integer.BYTES;
+
+  private ShardKeys() {}
+
+  public static byte[] message(MessageId id) {
+    return putId(ByteBuffer.allocate(ID), id).array();
+  }
+
+  public static byte[] body(MessageId id, int chunk) {
+    return putId(ByteBuffer.allocate(ID + 4), id).putInt(chunk).array();
+  }
+
+  public static byte[] delivery(DeliveryId delivery) {
+    return putDelivery(ByteBuffer.allocate(ID + 4), delivery).array();
+  }
+
+  public static byte[] lane(Lane lane) {
+    return (lane.zone() + '\0' + lane.domain()).getBytes(StandardCharsets.UTF_8);
+  }
+
+  public static Lane lane(byte[] row) {
+    String text = new String(row, StandardCharsets.UTF_8);
+    int zero = text.indexOf('\0');
+    return new Lane(text.substring(0, zero), text.substring(zero + 1));
+  }
+
+  /** Returns the first key of a lane in {@link #READY}. */
+  public static byte[] readyFirst(Lane lane) {
+    byte[] prefix = lane(lane);
+    return Arrays.copyOf(prefix, prefix.length + 1);
+  }
+
+  /** Returns the exclusive end of the keys of a lane in {@link #READY}. */
+  public static byte[] readyEnd(Lane lane) {
+    byte[] end = readyFirst(lane);
+    end[end.length - 1] = 1;
+    return end;
+  }
+
+  /** Returns the first key of a zone in {@link #READY}. */
+  public static byte[] zoneFirst(String zone) {
+    return (zone + '\0').getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns the exclusive end of the keys of a zone in {@link #READY}. */
+  public static byte[] zoneEnd(String zone) {
+    byte[] end = zoneFirst(zone);
+    end[end.length - 1] = 1;
+    return end;
+  }
+
+  /**
+   * Returns the value of a row of {@link #READY}.
+   *
+   * @param sinceMillis as in {@link io.mailraft.api.stored.StoredDelivery}
+   */
+  public static byte[] readyValue(long sinceMillis) {
+    return sinceMillis == 0 ? NONE : millis(sinceMillis);
+  }
+
+  /**
+   * Returns the time since which a delivery waits, from a value of {@link #READY}; 0 if it is not
+   * set.
+   */
+  public static long readySince(byte[] value) {
+    return value.length == 0 ? 0 : firstMillis(value);
+  }
+
+  /**
+   * Returns the value of a row of {@link #DUE}.
+   *
+   * @param sinceMillis as in {@link io.mailraft.api.stored.StoredDelivery}
+   */
+  public static byte[] dueValue(Lane lane, long sinceMillis) {
+    byte[] name = lane(lane);
+    return sinceMillis == 0
+        ? name
+        : ByteBuffer.allocate(name.length + 1 + Long.BYTES)
+            .put(name)
+            .put((byte) 0)
+            .putLong(sinceMillis)
+            .array();
+  }
+
+  /** Returns the lane in a value of {@link #DUE}. */
+  public static Lane dueLane(byte[] value) {
+    return lane(Arrays.copyOf(value, dueLaneBytes(value)));
+  }
+
+  /**
+   * Returns the time since which a delivery waits, from a value of {@link #DUE}; 0 if it is not
+   * set.
+   */
+  public static long dueSince(byte[] value) {
+    int end = dueLaneBytes(value);
+    return end == value.length ? 0 : ByteBuffer.wrap(value).getLong(end + 1);
+  }
+
+  /** Returns the number of bytes before the second NUL. Zones and domains contain no NUL. */
+  private static int dueLaneBytes(byte[] value) {
+    int zeros = 0;
+    for (int i = 0; i < value.length; i++) {
+      zeros += value[i] == 0 ? 1 : 0;
+      if (zeros == 2) {
+        return i;
+      }
+    }
+    return value.length;
+  }
+
+  /** Returns the lane at the start of a key of {@link #READY}. */
+  public static Lane readyLane(byte[] key) {
+    return lane(Arrays.copyOf(key, key.length - ID - 4 - 1));
+  }
+
+  public static byte[] ready(Lane lane, DeliveryId delivery) {
+    byte[] prefix = readyFirst(lane);
+    return putDelivery(ByteBuffer.allocate(prefix.length + ID + 4).put(prefix), delivery).array();
+  }
+
+  public static byte[] due(long millis, DeliveryId delivery) {
+    return putDelivery(ByteBuffer.allocate(8 + ID + 4).putLong(millis), delivery).array();
+  }
+
+  public static byte[] millis(long millis) {
+    return ByteBuffer.allocate(8).putLong(millis).array();
+  }
+
+  public static byte[] expiry(long millis, MessageId id) {
+    return putId(ByteBuffer.allocate(8 + ID).putLong(millis), id).array();
+  }
+
+  /** Returns the key of the row with all open notifications of a message. */
+  public static byte[] notifications(MessageId id) {
+    return putId(ByteBuffer.allocate(1 + ID).put(NOTIFICATIONS), id).array();
+  }
+
+  /**
+   * Returns the key of an open notification.
+   *
+   * @param id the message, because rows omit it
+   */
+  public static byte[] notification(MessageId id, NotificationRef ref) {
+    return putId(
+            ByteBuffer.allocate(NOTIFICATION_BYTES).put(NOTIFICATION).putLong(ref.getDueMillis()),
+            id)
+        .put((byte) ref.getKindValue())
+        .putInt(ref.getFirstSeq())
+        .array();
+  }
+
+  /** Returns the first key of the notifications that are due at a time or later. */
+  public static byte[] notificationsFrom(long dueMillis) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(NOTIFICATION).putLong(dueMillis).array();
+  }
+
+  /** Returns the notification in its key. */
+  public static NotificationRef notification(byte[] key) {
+    ByteBuffer row = ByteBuffer.wrap(key, 1, key.length - 1);
+    return NotificationRef.newBuilder()
+        .setDueMillis(row.getLong())
+        .setId(new MessageId(row.getLong(), row.get() & 0xff).toByteString())
+        .setKindValue(row.get())
+        .setFirstSeq(row.getInt())
+        .build();
+  }
+
+  /**
+   * Returns the key of a later check for delays.
+   *
+   * @param startMillis time from which the delay counts
+   */
+  public static byte[] laterCheck(long startMillis, MessageId id) {
+    return putId(ByteBuffer.allocate(1 + Long.BYTES + ID).put(LATER_CHECK).putLong(startMillis), id)
+        .array();
+  }
+
+  /** Returns the first key of the later checks with a start time or a later one. */
+  public static byte[] laterChecksFrom(long startMillis) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(LATER_CHECK).putLong(startMillis).array();
+  }
+
+  /** Returns the start time in a key of a later check. */
+  public static long laterCheckStart(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(1);
+  }
+
+  public static byte[] deadline(long millis, MessageId id) {
+    return putId(ByteBuffer.allocate(1 + Long.BYTES + ID).put(DEADLINE).putLong(millis), id)
+        .array();
+  }
+
+  /** Returns the first key of the deadlines at a time or later. */
+  public static byte[] deadlinesFrom(long millis) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(DEADLINE).putLong(millis).array();
+  }
+
+  /** Returns the key of the order that applies at the end of a claim. */
+  public static byte[] order(DeliveryId delivery) {
+    return putDelivery(ByteBuffer.allocate(1 + ID + Integer.BYTES).put(ORDER), delivery).array();
+  }
+
+  /** Returns the key that marks a delivery as held because of incidents. */
+  public static byte[] poison(DeliveryId delivery) {
+    return putDelivery(ByteBuffer.allocate(1 + ID + Integer.BYTES).put(POISON), delivery).array();
+  }
+
+  public static byte[] keyAge(long millis, ByteString hash) {
+    ByteBuffer key = ByteBuffer.allocate(8 + hash.size()).putLong(millis);
+    hash.copyTo(key);
+    return key.array();
+  }
+
+  /** Returns the hash at the end of a key of {@link #KEY_AGE}. */
+  public static byte[] lastKey(byte[] age) {
+    return Arrays.copyOfRange(age, 8, age.length);
+  }
+
+  public static byte[] event(MessageId id, long index, int ordinal) {
+    return putId(ByteBuffer.allocate(EVENT_BYTES), id).putLong(index).putInt(ordinal).array();
+  }
+
+  /** Returns the first key of the events of a message. */
+  public static byte[] eventFirst(MessageId id) {
+    return message(id);
+  }
+
+  /** Returns the exclusive end of the keys of the events of a message. */
+  public static byte[] eventEnd(MessageId id) {
+    return event(id, -1, -1);
+  }
+
+  /** Returns the log index in a key of {@link #EVENT}. */
+  public static long eventIndex(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(ID);
+  }
+
+  /** Returns the ordinal in a key of {@link #EVENT}. */
+  public static int eventOrdinal(byte[] key) {
+    return ByteBuffer.wrap(key).getInt(ID + Long.BYTES);
+  }
+
+  public static byte[] number(int number) {
+    return ByteBuffer.allocate(4).putInt(number).array();
+  }
+
+  public static int number(byte[] row) {
+    return ByteBuffer.wrap(row).getInt();
+  }
+
+  public static long firstMillis(byte[] key) {
+    return ByteBuffer.wrap(key).getLong();
+  }
+
+  /**
+   * Returns the delivery at the end of a key of {@link #READY}, {@link #DUE}, {@link #CLAIM} or
+   * {@link #DELIVERY}, or of an order.
+   */
+  public static DeliveryId lastDelivery(byte[] key) {
+    ByteBuffer tail = ByteBuffer.wrap(key, key.length - ID - 4, ID + 4);
+    return new DeliveryId(new MessageId(tail.getLong(), tail.get() & 0xff), tail.getInt());
+  }
+
+  /** Returns the message at the end of a key of {@link #EXPIRY} or {@link #UPLOAD}. */
+  public static MessageId lastMessage(byte[] key) {
+    ByteBuffer tail = ByteBuffer.wrap(key, key.length - ID, ID);
+    return new MessageId(tail.getLong(), tail.get() & 0xff);
+  }
+
+  /** Returns the smallest key that is greater than the given one. */
+  public static byte[] after(byte[] key) {
+    return Arrays.copyOf(key, key.length + 1);
+  }
+
+  private static ByteBuffer putId(ByteBuffer out, MessageId id) {
+    return out.putLong(id.stem()).put((byte) id.shard());
+  }
+
+  private static ByteBuffer putDelivery(ByteBuffer out, DeliveryId delivery) {
+    return putId(out, delivery.message()).putInt(delivery.seq());
+  }
+}

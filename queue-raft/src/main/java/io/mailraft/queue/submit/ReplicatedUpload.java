@@ -1,0 +1,273 @@
+package io.mailraft.queue.submit;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.mailraft.api.log.DropUploads;
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.StoreChunk;
+import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.model.RequestKey;
+import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.replica.DiskSpaceMonitor;
+import io.mailraft.queue.replica.LeaderClient;
+import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.row.StoredTexts;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+
+/** Upload of a message to one shard. */
+final class ReplicatedUpload implements Upload {
+  /** Maximum size of a chunk, and of a message that is stored in a single record, in bytes. */
+  static final int CHUNK_BYTES = 256 << 10;
+
+  /** Maximum number of chunks in flight. */
+  static final int IN_FLIGHT_MAX = 8;
+
+  private static final int FIRST_BYTES = UploadMemory.PIECE_BYTES;
+
+  private final MessageId id;
+  private final Optional<RequestKey> key;
+  private final LeaderClient shard;
+  private final UploadMemory memory;
+  private final DiskSpaceMonitor disk;
+  private final Duration timeout;
+  private final ArrayDeque<CompletableFuture<ApplyResult>> inFlight = new ArrayDeque<>();
+  private byte[] buffer = new byte[0];
+  private int filled;
+  private int chunks;
+  private long bytes;
+  private boolean closed;
+
+  ReplicatedUpload(
+      MessageId id,
+      Optional<RequestKey> key,
+      LeaderClient shard,
+      UploadMemory memory,
+      DiskSpaceMonitor disk,
+      Duration timeout) {
+    this.id = id;
+    this.key = key;
+    this.shard = shard;
+    this.memory = memory;
+    this.disk = disk;
+    this.timeout = timeout;
+  }
+
+  @Override
+  public MessageId id() {
+    return id;
+  }
+
+  @Override
+  public long bytes() {
+    return bytes;
+  }
+
+  @Override
+  public void write(ByteBuffer content) throws QueueException {
+    if (closed) {
+      throw new IllegalStateException("upload " + id + " is closed");
+    }
+    while (content.hasRemaining()) {
+      if (filled == buffer.length) {
+        makeRoom();
+      }
+      int count = Math.min(content.remaining(), buffer.length - filled);
+      content.get(buffer, filled, count);
+      filled += count;
+      bytes += count;
+    }
+  }
+
+  private void makeRoom() throws QueueException {
+    if (buffer.length == 0) {
+      allocateBuffer();
+    } else if (buffer.length < CHUNK_BYTES && memory.tryAllocate(pieces(buffer.length))) {
+      buffer = Arrays.copyOf(buffer, buffer.length * 2);
+    } else {
+      storeChunk();
+      allocateBuffer();
+    }
+  }
+
+  private void allocateBuffer() throws QueueException {
+    try {
+      if (!memory.awaitPiece(timeout)) {
+        throw new QueueException(
+            Reason.BUSY, "timeout while waiting for memory: other uploads use all of it");
+      }
+    } catch (InterruptedException e) {
+      throw interrupted(e);
+    }
+    // A message with one chunk probably fills the next one, too, so it gets a full buffer at once.
+    boolean whole = chunks > 0 && memory.tryAllocate(pieces(CHUNK_BYTES - FIRST_BYTES));
+    buffer = new byte[whole ? CHUNK_BYTES : FIRST_BYTES];
+    filled = 0;
+  }
+
+  private static int pieces(int length) {
+    return length / UploadMemory.PIECE_BYTES;
+  }
+
+  /**
+   * Submits the buffer as a chunk. Its memory is released when the chunk is stored or has failed.
+   */
+  private void storeChunk() throws QueueException {
+    if (disk.full()) {
+      throw new QueueException(Reason.DISK_FULL, "the disk of this node is nearly full");
+    }
+    int pieces = pieces(buffer.length);
+    Record record =
+        Record.newBuilder()
+            .setStoreChunk(
+                StoreChunk.newBuilder()
+                    .setId(id.toByteString())
+                    .setNumber(chunks++)
+                    .setBody(UnsafeByteOperations.unsafeWrap(buffer, 0, filled)))
+            .build();
+    buffer = new byte[0];
+    filled = 0;
+    inFlight.add(
+        shard.submit(record, timeout).whenComplete((value, failure) -> memory.release(pieces)));
+    while (inFlight.size() >= IN_FLIGHT_MAX) {
+      await(inFlight.remove());
+    }
+  }
+
+  /** Waits for the result of a record and returns its value. */
+  private long await(CompletableFuture<ApplyResult> result) throws QueueException {
+    return switch (awaitAnswer(result)) {
+      case ApplyResult.Accepted(long _, long value) -> value;
+      case ApplyResult.Refused refused -> throw rejection(refused);
+    };
+  }
+
+  private static QueueException rejection(ApplyResult.Refused refused) {
+    Reason reason = Reason.INVALID;
+    if (isOtherRequest(refused)) {
+      reason = Reason.KEY_USED;
+    } else if (refused.detail().startsWith(Shard.CHUNKS_GONE)) {
+      reason = Reason.COLLECTED;
+    }
+    return new QueueException(reason, refused.detail() + " (log index " + refused.index() + ")");
+  }
+
+  private static boolean isOtherRequest(ApplyResult.Refused refused) {
+    return refused.detail().equals(Shard.OTHER_REQUEST);
+  }
+
+  private ApplyResult awaitAnswer(CompletableFuture<ApplyResult> result) throws QueueException {
+    try {
+      return result.get();
+    } catch (InterruptedException e) {
+      throw interrupted(e);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof QueueException refused) {
+        throw new QueueException(refused.reason(), String.valueOf(refused.getMessage()), refused);
+      }
+      throw new IllegalStateException("cannot store a part of message " + id, e);
+    }
+  }
+
+  private static QueueException interrupted(InterruptedException e) {
+    Thread.currentThread().interrupt();
+    return new QueueException(Reason.STOPPING, "interrupted while storing a message", e);
+  }
+
+  @Override
+  public Optional<MessageId> findOriginal() throws QueueException {
+    if (key.isEmpty()) {
+      return Optional.empty();
+    }
+    // A message without recipients is not stored: apply checks the key, then rejects the record. In
+    // the log this record follows all earlier records with the same key.
+    StoreMessage query =
+        StoreMessage.newBuilder()
+            .setId(id.toByteString())
+            .setIdempotency(key.get().record())
+            .build();
+    ApplyResult result =
+        awaitAnswer(shard.submit(Record.newBuilder().setStoreMessage(query).build(), timeout));
+    return switch (result) {
+      case ApplyResult.Accepted(long _, long stem) -> Optional.of(new MessageId(stem, id.shard()));
+      case ApplyResult.Refused refused when isOtherRequest(refused) -> throw rejection(refused);
+      case ApplyResult.Refused _ -> Optional.empty();
+    };
+  }
+
+  @Override
+  public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
+    if (closed) {
+      throw new IllegalStateException("upload " + id + " is closed");
+    }
+    if (envelope.getSerializedSize() > StoredTexts.ENVELOPE_BYTES_MAX) {
+      String text =
+          "The envelope, tags and metadata of the message have %d bytes; the limit is %d"
+              .formatted(envelope.getSerializedSize(), StoredTexts.ENVELOPE_BYTES_MAX);
+      throw new QueueException(QueueException.Reason.INVALID, text, text);
+    }
+    StoreMessage.Builder message =
+        StoreMessage.newBuilder()
+            .setId(id.toByteString())
+            .setEnvelope(envelope)
+            .setBodyBytes(bytes)
+            .addAllRecipients(recipients);
+    if (chunks == 0) {
+      message.setBody(UnsafeByteOperations.unsafeWrap(buffer, 0, filled));
+    } else {
+      if (filled > 0) {
+        storeChunk();
+      }
+      while (!inFlight.isEmpty()) {
+        await(inFlight.remove());
+      }
+      message.setChunks(chunks);
+    }
+    key.ifPresent(given -> message.setIdempotency(given.record()));
+    // If the answer is lost, the record is submitted again and may be applied twice. The second
+    // time
+    // its idempotency key, if any, returns this message.
+    long stem = await(shard.submit(Record.newBuilder().setStoreMessage(message).build(), timeout));
+    closed = true;
+    giveBackBuffer();
+    return key.isPresent() ? new MessageId(stem, id.shard()) : id;
+  }
+
+  private void giveBackBuffer() {
+    memory.release(pieces(buffer.length));
+    buffer = new byte[0];
+    filled = 0;
+  }
+
+  @Override
+  public void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    giveBackBuffer();
+    if (chunks > 0) {
+      // Optional: chunks that remain are deleted after the upload timeout. A commit whose answer
+      // was
+      // lost is safe. If it was applied before this record, the message is visible and is not
+      // deleted. If it is applied after this record, it is rejected, because its chunks are
+      // missing.
+      var _ =
+          shard.submit(
+              Record.newBuilder()
+                  .setDropUploads(DropUploads.newBuilder().addIds(id.toByteString()))
+                  .build(),
+              timeout);
+    }
+  }
+}

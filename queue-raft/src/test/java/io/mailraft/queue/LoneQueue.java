@@ -1,0 +1,99 @@
+package io.mailraft.queue;
+
+import io.mailraft.api.link.Explain;
+import io.mailraft.api.link.Explained;
+import io.mailraft.api.log.NodeAddresses;
+import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.NodeConfig;
+import io.mailraft.config.node.QueueConfig;
+import io.mailraft.config.node.TimelineConfig;
+import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.testkit.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Creates the queue of a single-node cluster. */
+public final class LoneQueue {
+  /** Version of the rules for refusals that the node reports. */
+  public static final int REPLY_RULES = 7;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private LoneQueue() {}
+
+  /** Node that delivers nothing. */
+  private static final class IdleHost implements Queue.Host {
+    @Override
+    public void onAssignment(NodeAssignment assignment) {
+      // Nothing to apply.
+    }
+
+    @Override
+    public boolean isAssignmentApplied() {
+      return true;
+    }
+
+    @Override
+    public CompletableFuture<Explained> explain(Explain question) {
+      return CompletableFuture.completedFuture(Explained.getDefaultInstance());
+    }
+  }
+
+  /** Returns a started queue that delivers nothing. */
+  public static Queue start(Path directory) throws Exception {
+    return start(directory, 1);
+  }
+
+  /** Like {@link #start(Path)}, with a number of shards. */
+  public static Queue start(Path directory, int shards) throws Exception {
+    Queue queue = of(directory, new IdleHost(), shards);
+    queue.start();
+    queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    return queue;
+  }
+
+  /** Returns a queue that is not started and passes no claims to delivery. */
+  public static Queue of(Path directory, Queue.Host host) throws IOException {
+    return of(directory, host, 1);
+  }
+
+  private static Queue of(Path directory, Queue.Host host, int shards) throws IOException {
+    return new Queue(
+        new QueueSettings(
+            new NodeConfig("n1", directory, List.of()),
+            new ClusterConfig(
+                "test",
+                shards,
+                ClusterConfig.REPLICAS,
+                Map.of("n1", new HostPort("127.0.0.1", FreePorts.free(1).getFirst())),
+                Optional.empty(),
+                directory.resolve("cluster.secret"),
+                Duration.ofMillis(300),
+                Duration.ofSeconds(1)),
+            new QueueConfig(
+                TIMEOUT,
+                TIMEOUT,
+                Duration.ofHours(1),
+                64 << 20,
+                32 << 20,
+                1 << 20,
+                new TimelineConfig(Duration.ofDays(7), 64 << 20)),
+            ReceiverSettings.BUILT_IN,
+            NodeAddresses.newBuilder().setReplyRules(REPLY_RULES).build(),
+            "zones: {}\n"),
+        InstantSource.system(),
+        claims -> {},
+        host,
+        _ -> {});
+  }
+}

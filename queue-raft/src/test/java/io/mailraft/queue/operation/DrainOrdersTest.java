@@ -1,0 +1,63 @@
+package io.mailraft.queue.operation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueCluster;
+import io.mailraft.queue.control.NodeDrain;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.QueueException.Reason;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class DrainOrdersTest {
+  @TempDir private Path directory;
+
+  private static boolean serves(QueueCluster cluster) {
+    return cluster
+        .sink("n1")
+        .assignment()
+        .filter(assignment -> assignment.assignments().share(QueueCluster.ZONE, "n1").isPresent())
+        .isPresent();
+  }
+
+  @Test
+  void i10_a_drain_survives_restarts_unless_it_ends_with_the_process() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      cluster.startAll();
+      QueueCluster.await("the first assignment", () -> serves(cluster));
+      DrainOrders drains = cluster.queue("n1").drains();
+      assertThatThrownBy(() -> drains.drain("n2", "ann", "test", false, true))
+          .hasMessage("unknown node n2; the nodes are n1");
+      assertThatThrownBy(() -> drains.drain("n1", "ann", "test", false, false))
+          .isInstanceOfSatisfying(
+              QueueException.class,
+              refused -> assertThat(refused.reason()).isEqualTo(Reason.INVALID))
+          .hasMessageContaining("no other live node delivers for zone default");
+      assertThat(cluster.queue("n1").cluster().drains()).isEmpty();
+      assertThat(drains.drain("n1", "ann", "new disk", false, true)).isTrue();
+      assertThat(drains.drain("n1", "bob", "again", false, true)).isFalse();
+      QueueCluster.await("an assignment without the zone", () -> !serves(cluster));
+
+      cluster.stop("n1");
+      cluster.startAll();
+      Queue restarted = cluster.queue("n1");
+      assertThat(restarted.cluster().drains().values())
+          .extracting(NodeDrain::reason)
+          .containsExactly("new disk");
+      assertThat(restarted.drains().end("n1")).isTrue();
+      assertThat(restarted.drains().end("n1")).isFalse();
+      QueueCluster.await("an assignment with the zone", () -> serves(cluster));
+
+      assertThat(restarted.drains().drain("n1", "ann", "upgrade", true, true)).isTrue();
+      assertThat(restarted.cluster().drains()).containsOnlyKeys("n1");
+      cluster.stop("n1");
+      cluster.startAll();
+      assertThat(cluster.queue("n1").cluster().drains()).isEmpty();
+    }
+  }
+}

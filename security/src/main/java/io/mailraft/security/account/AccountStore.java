@@ -1,0 +1,526 @@
+package io.mailraft.security.account;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.api.admin.KeyInfo;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.credentials.StoredAccount;
+import io.mailraft.api.credentials.StoredUse;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainPattern;
+import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.KeyValueStore.Change;
+import io.mailraft.security.account.AccountException.Reason;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Replicated store of accounts and their API keys. Changes return after this node uses them; other
+ * nodes follow within a second. Thread-safe.
+ */
+public final class AccountStore {
+  static final String USE = "account-use";
+
+  /** Maximum number of accounts in one page. */
+  public static final int PAGE_MAX = 1000;
+
+  private static final int PASSWORD_CHARS_MIN = 8;
+  private static final int KEYS_MAX = 100;
+  private static final int LIST_MAX = AccountLimits.LIST_MAX;
+  private static final int KEY_NAME_CHARS_MAX = 100;
+
+  /** Limits of one log record. */
+  private static final int WRITE_ACCOUNTS_MAX = 500;
+
+  private static final int WRITE_BYTES_MAX = KeyValueStore.WRITE_MAX / 2;
+
+  /** Attempts while other writers change the same account. */
+  private static final int ATTEMPTS = 20;
+
+  private final Supplier<KeyValueStore> entries;
+  private final ClusterAccounts accounts;
+  private final Supplier<Stream<Account>> known;
+  private final InstantSource clock;
+  private final SecureRandom random = new SecureRandom();
+
+  /**
+   * @param known returns the accounts of the cluster and of the users file
+   */
+  public AccountStore(
+      Supplier<KeyValueStore> entries,
+      ClusterAccounts accounts,
+      Supplier<Stream<Account>> known,
+      InstantSource clock) {
+    this.known = known;
+    this.entries = entries;
+    this.accounts = accounts;
+    this.clock = clock;
+  }
+
+  /**
+   * Accounts in the order of their names.
+   *
+   * @param more whether there are accounts after them
+   */
+  public record Page(List<AccountInfo> accounts, boolean more) {}
+
+  /**
+   * Returns a page of accounts.
+   *
+   * @param after last name of the previous page; empty for the first page
+   */
+  public Page list(String after) {
+    List<KeyValueTable.Row> rows =
+        entries.get().list(ClusterAccounts.NAMESPACE, "", after, PAGE_MAX + 1);
+    return new Page(rows.stream().limit(PAGE_MAX).map(this::info).toList(), rows.size() > PAGE_MAX);
+  }
+
+  /**
+   * Returns an account.
+   *
+   * @throws AccountException if there is none with this name
+   */
+  public AccountInfo get(String name) throws AccountException {
+    return info(row(name).orElseThrow(() -> unknown(name)));
+  }
+
+  private Optional<KeyValueTable.Row> row(String name) {
+    return Credentials.isName(name)
+        ? entries.get().get(ClusterAccounts.NAMESPACE, name)
+        : Optional.empty();
+  }
+
+  private static AccountException unknown(String name) {
+    return new AccountException(
+        Reason.UNKNOWN,
+        "there is no account "
+            + name
+            + " in the cluster; \"mailraft account list\" shows all accounts");
+  }
+
+  /** Returns an account with the times of its last logins. */
+  private AccountInfo info(KeyValueTable.Row row) {
+    StoredAccount stored = ClusterAccount.parse(row);
+    StoredUse use = use(row.key(), stored.getInfo().getCreatedMillis());
+    AccountInfo.Builder info =
+        stored.getInfo().toBuilder()
+            .setName(row.key())
+            .setPassword(!stored.getPasswordHash().isEmpty())
+            .setLastUsedMillis(use.getLastMillis());
+    info.getKeysBuilderList()
+        .forEach(key -> key.setLastUsedMillis(use.getKeysOrDefault(key.getId(), 0)));
+    return info.build();
+  }
+
+  private StoredUse use(String name, long createdMillis) {
+    return entries
+        .get()
+        .get(USE, name)
+        .map(AccountStore::use)
+        // The entry can belong to a removed account with the same name.
+        .filter(use -> use.getLastMillis() >= createdMillis)
+        .orElse(StoredUse.getDefaultInstance());
+  }
+
+  static StoredUse use(KeyValueTable.Row row) {
+    try {
+      return StoredUse.parseFrom(row.value());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("cannot parse the last logins of an account", e);
+    }
+  }
+
+  /** Change of a stored account. */
+  private interface Edit {
+    /**
+     * Returns the new value.
+     *
+     * @param current empty if there is no account
+     */
+    StoredAccount apply(Optional<StoredAccount> current) throws AccountException;
+  }
+
+  private void edit(String name, Edit edit) throws AccountException, QueueException {
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      Optional<KeyValueTable.Row> row = row(name);
+      StoredAccount next = edit.apply(row.map(ClusterAccount::parse));
+      if (next.getSerializedSize() > KeyValueStore.VALUE_MAX) {
+        throw invalid("the account has too many limits and keys");
+      }
+      Change change =
+          new Change(
+              ClusterAccounts.NAMESPACE,
+              name,
+              Optional.of(next.toByteString()),
+              row.map(KeyValueTable.Row::revision).orElse(0L));
+      if (entries.get().write(List.of(change))) {
+        accounts.awaitChanges(List.of(name));
+        return;
+      }
+    }
+    throw busy();
+  }
+
+  private static QueueException busy() {
+    return new QueueException(
+        QueueException.Reason.BUSY, "the account changes too often; try again");
+  }
+
+  private static AccountException invalid(String problem) {
+    return new AccountException(Reason.INVALID, problem);
+  }
+
+  /**
+   * Creates or changes an account. Its keys stay.
+   *
+   * @param requested roles, limits and expiry of the account; other fields are ignored
+   * @param password new password; empty to keep the present one
+   * @param create whether the account must not exist yet
+   * @return the account, with the names of the accounts that lose access to its new domains
+   * @throws AccountException if a value is invalid, or the account exists
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public AccountInfo set(AccountInfo requested, String password, boolean create)
+      throws AccountException, QueueException {
+    String name = requested.getName();
+    if (!Credentials.isName(name) || name.startsWith("#")) {
+      throw invalid(
+          "invalid name; expected 1 to "
+              + Credentials.NAME_CHARS_MAX
+              + " characters without a colon, without spaces at the ends, and not starting with #");
+    }
+    AccountInfo checked = checked(requested);
+    if (!password.isEmpty()
+        && (password.length() < PASSWORD_CHARS_MIN
+            || !new Credentials.Password(name, password).isSound())) {
+      throw invalid(
+          "invalid password; expected %d to %d characters"
+              .formatted(PASSWORD_CHARS_MIN, Credentials.SECRET_CHARS_MAX));
+    }
+    String hash =
+        password.isEmpty()
+            ? ""
+            : ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random));
+    ReservedDomains before = accounts.reservedDomains().orElse(ReservedDomains.NONE);
+    edit(
+        name,
+        current -> {
+          if (create && current.isPresent()) {
+            throw new AccountException(
+                Reason.EXISTS,
+                "account " + name + " exists; change it with \"mailraft account set\"");
+          }
+          if (current.isEmpty()) {
+            checkCount(1);
+            checkCase(name);
+          }
+          StoredAccount.Builder next =
+              current.orElse(StoredAccount.getDefaultInstance()).toBuilder();
+          next.setInfo(
+              checked.toBuilder()
+                  .addAllKeys(next.getInfo().getKeysList())
+                  .setCreatedMillis(
+                      current.isEmpty() ? clock.millis() : next.getInfo().getCreatedMillis()));
+          if (!hash.isEmpty()) {
+            next.setPasswordHash(hash);
+          }
+          return next.build();
+        });
+    return get(name).toBuilder().addAllLosingAccess(losingAccess(checked, before)).build();
+  }
+
+  /**
+   * Returns the accounts that could use the new domains of an account before, as senders or by the
+   * key of a parent domain.
+   */
+  private List<String> losingAccess(AccountInfo changed, ReservedDomains before) {
+    ReservedDomains added =
+        new ReservedDomains(
+            changed.getDomainsList().stream()
+                .map(DomainPattern::parse)
+                .filter(pattern -> !before.covers(pattern))
+                .collect(Collectors.toSet()));
+    if (added.patterns().isEmpty()) {
+      return List.of();
+    }
+    return known
+        .get()
+        .filter(account -> account.has(AccessRight.SEND) && !account.limits().anyDomain())
+        .filter(
+            account -> account.limits().domains().isEmpty() || losesKey(account.limits(), added))
+        .map(Account::name)
+        .sorted()
+        .limit(PAGE_MAX)
+        .toList();
+  }
+
+  private static boolean losesKey(AccountLimits limits, ReservedDomains added) {
+    return limits.domains().stream()
+        .map(pattern -> pattern.subdomains() ? "any." + pattern.domain() : pattern.domain())
+        .anyMatch(domain -> added.closestParent(domain, limits).isPresent());
+  }
+
+  /** Accounts whose names differ only in case would share quotas and the filters of webhooks. */
+  private void checkCase(String name) throws AccountException {
+    Optional<String> similar =
+        known
+            .get()
+            .map(Account::name)
+            .filter(other -> AsciiCase.equal(other, name) && !other.equals(name))
+            .findAny();
+    if (similar.isPresent()) {
+      throw invalid(
+          name + " differs from the account " + similar.get() + " only in case; use another name");
+    }
+  }
+
+  private void checkCount(int added) throws AccountException {
+    if (accounts.count() + added > ClusterAccounts.ACCOUNTS_MAX) {
+      throw new AccountException(
+          Reason.LIMIT,
+          "a cluster has at most "
+              + ClusterAccounts.ACCOUNTS_MAX
+              + " accounts; use access.auth for more");
+    }
+  }
+
+  /** Returns the fields that a request can set, in their canonical form. */
+  private AccountInfo checked(AccountInfo requested) throws AccountException {
+    if (requested.getDomainsCount() > LIST_MAX
+        || requested.getZonesCount() > LIST_MAX
+        || requested.getNetworksCount() > LIST_MAX) {
+      throw invalid("an account has at most " + LIST_MAX + " domains, zones and networks each");
+    }
+    AccountInfo.Builder checked =
+        AccountInfo.newBuilder()
+            .addAllRoles(roles(requested.getRolesList()))
+            .setTrustRouting(requested.getTrustRouting())
+            .setAnyDomain(requested.getAnyDomain())
+            .setUntilMillis(until(requested.getUntilMillis()));
+    if (checked.getRolesCount() == 0) {
+      throw invalid("the account has no role; expected send, read, operate or admin");
+    }
+    try {
+      Set<String> domains = new LinkedHashSet<>();
+      requested.getDomainsList().forEach(text -> domains.add(DomainPattern.parse(text).toString()));
+      Set<String> networks = new LinkedHashSet<>();
+      requested.getNetworksList().forEach(text -> networks.add(Cidr.parse(text).toString()));
+      checked.addAllDomains(domains).addAllNetworks(networks);
+    } catch (IllegalArgumentException e) {
+      throw invalid(String.valueOf(e.getMessage()));
+    }
+    for (String zone : new LinkedHashSet<>(requested.getZonesList())) {
+      if (zone.isBlank() || zone.length() > KEY_NAME_CHARS_MAX) {
+        throw invalid("invalid name of a zone");
+      }
+      checked.addZones(zone);
+    }
+    return checked.build();
+  }
+
+  private static Set<Role> roles(List<Role> requested) throws AccountException {
+    for (Role role : requested) {
+      if (role == Role.ROLE_UNSPECIFIED || role == Role.UNRECOGNIZED) {
+        throw invalid("unknown role; expected send, read, operate or admin");
+      }
+    }
+    return new LinkedHashSet<>(requested);
+  }
+
+  private long until(long untilMillis) throws AccountException {
+    if (untilMillis != 0 && untilMillis <= clock.millis()) {
+      throw invalid("the expiry " + Instant.ofEpochMilli(untilMillis) + " is in the past");
+    }
+    return untilMillis;
+  }
+
+  /**
+   * Removes an account with its keys. Its sessions end.
+   *
+   * @throws AccountException if there is no such account
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void remove(String name) throws AccountException, QueueException {
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      KeyValueTable.Row row = row(name).orElseThrow(() -> unknown(name));
+      List<Change> changes = new ArrayList<>();
+      changes.add(new Change(ClusterAccounts.NAMESPACE, name, Optional.empty(), row.revision()));
+      entries
+          .get()
+          .get(USE, name)
+          .ifPresent(use -> changes.add(new Change(USE, name, Optional.empty(), use.revision())));
+      if (entries.get().write(changes)) {
+        accounts.awaitChanges(List.of(name));
+        return;
+      }
+    }
+    throw busy();
+  }
+
+  /**
+   * Creates an API key. Only the response contains its secret.
+   *
+   * @throws AccountException if a value is invalid, or there is no such account
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public AddKeyResponse addKey(AddKeyRequest request) throws AccountException, QueueException {
+    if (request.getName().length() > KEY_NAME_CHARS_MAX
+        || request.getName().chars().anyMatch(Character::isISOControl)) {
+      throw invalid(
+          "invalid name of the key; expected at most " + KEY_NAME_CHARS_MAX + " characters");
+    }
+    ApiKey key = ApiKey.create(random);
+    KeyInfo info =
+        KeyInfo.newBuilder()
+            .setId(key.id())
+            .setName(request.getName())
+            .addAllRoles(roles(request.getRolesList()))
+            .setUntilMillis(until(request.getUntilMillis()))
+            .setCreatedMillis(clock.millis())
+            .build();
+    edit(
+        request.getAccount(),
+        current -> {
+          StoredAccount.Builder next =
+              current.orElseThrow(() -> unknown(request.getAccount())).toBuilder();
+          if (next.getInfo().getKeysCount() >= KEYS_MAX) {
+            throw new AccountException(
+                Reason.LIMIT, "an account has at most " + KEYS_MAX + " keys; remove unused ones");
+          }
+          Set<AccessRight> rights = ClusterAccount.rights(next.getInfo().getRolesList());
+          if (!rights.containsAll(ClusterAccount.rights(info.getRolesList()))) {
+            throw invalid("the key would have a role that its account does not have");
+          }
+          next.getInfoBuilder().addKeys(info);
+          return next.putKeyHashes(key.id(), key.hash()).build();
+        });
+    return AddKeyResponse.newBuilder().setKey(info).setSecret(key.text()).build();
+  }
+
+  /**
+   * Removes an API key.
+   *
+   * @throws AccountException if there is no such account or key
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void removeKey(String account, String id) throws AccountException, QueueException {
+    edit(
+        account,
+        current -> {
+          StoredAccount.Builder next = current.orElseThrow(() -> unknown(account)).toBuilder();
+          List<KeyInfo> kept =
+              next.getInfo().getKeysList().stream().filter(key -> !key.getId().equals(id)).toList();
+          if (kept.size() == next.getInfo().getKeysCount()) {
+            throw new AccountException(
+                Reason.UNKNOWN,
+                "account %s has no key %s; \"mailraft account show %1$s\" lists its keys"
+                    .formatted(account, id));
+          }
+          next.getInfoBuilder().clearKeys().addAllKeys(kept);
+          return next.removeKeyHashes(id).build();
+        });
+  }
+
+  /**
+   * Result of an import.
+   *
+   * @param existing names of accounts that were not changed because they exist in the cluster
+   */
+  public record Imported(int added, List<String> existing) {}
+
+  /**
+   * Adds the accounts of a users file. After a failure, the import can be repeated.
+   *
+   * @param text text of the file
+   * @throws AccountException if a line is invalid; the message names it. Nothing was added then.
+   * @throws QueueException if the result is unknown after a timeout; some accounts may be added
+   */
+  public Imported importFile(String text) throws AccountException, QueueException {
+    Map<String, StoredAccount> read = new LinkedHashMap<>();
+    int number = 0;
+    for (String line : text.lines().toList()) {
+      number++;
+      try {
+        Optional<UserEntry> user = UserEntry.parse(line);
+        if (user.isPresent()
+            && read.putIfAbsent(user.get().name(), stored(user.get(), line)) != null) {
+          throw new IllegalArgumentException("duplicate account " + user.get().name());
+        }
+      } catch (IllegalArgumentException e) {
+        throw invalid("line " + number + ": " + e.getMessage());
+      }
+    }
+    checkCount((int) read.keySet().stream().filter(name -> row(name).isEmpty()).count());
+    List<String> existing = new ArrayList<>();
+    Map<String, ByteString> batch = new LinkedHashMap<>();
+    int added = 0;
+    int bytes = 0;
+    for (Map.Entry<String, StoredAccount> account : read.entrySet()) {
+      batch.put(account.getKey(), account.getValue().toByteString());
+      bytes += account.getValue().getSerializedSize();
+      if (batch.size() == WRITE_ACCOUNTS_MAX || bytes >= WRITE_BYTES_MAX) {
+        added += add(batch, existing);
+        batch.clear();
+        bytes = 0;
+      }
+    }
+    added += add(batch, existing);
+    accounts.awaitChanges(read.keySet());
+    return new Imported(added, existing);
+  }
+
+  private StoredAccount stored(UserEntry user, String line) {
+    AccountInfo.Builder info =
+        AccountInfo.newBuilder()
+            .setTrustRouting(user.trustRouting())
+            .setAnyDomain(user.account().limits().anyDomain())
+            .setCreatedMillis(clock.millis());
+    for (AccessRight right : AccessRight.values()) {
+      if (user.account().has(right)) {
+        info.addRoles(Role.valueOf(right.name()));
+      }
+    }
+    return StoredAccount.newBuilder()
+        .setInfo(info)
+        .setPasswordHash(UserEntry.hashText(line))
+        .build();
+  }
+
+  private int add(Map<String, ByteString> batch, List<String> existing) throws QueueException {
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      for (String name : List.copyOf(batch.keySet())) {
+        if (row(name).isPresent()) {
+          batch.remove(name);
+          existing.add(name);
+        }
+      }
+      List<Change> changes = new ArrayList<>(batch.size());
+      batch.forEach(
+          (name, value) ->
+              changes.add(new Change(ClusterAccounts.NAMESPACE, name, Optional.of(value), 0)));
+      if (changes.isEmpty() || entries.get().write(changes)) {
+        return changes.size();
+      }
+    }
+    throw busy();
+  }
+}

@@ -1,0 +1,76 @@
+package io.mailraft.security.account;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.Optional;
+
+/**
+ * API key, like {@code mr_7kq2m4xw9d_...}. Only its hash is stored. A fast hash is sufficient,
+ * because nobody can guess 168 random bits.
+ *
+ * @param id first part, which is not secret
+ * @param text complete key, as clients send it
+ */
+public record ApiKey(String id, String text) {
+  private static final String PREFIX = "mr_";
+
+  /** Digits and letters that people do not confuse. */
+  private static final String ALPHABET = "23456789abcdefghjkmnpqrstuvwxyz";
+
+  private static final int ID_CHARS = 10;
+  private static final int SECRET_CHARS = 34;
+  private static final Pattern FORM =
+      Pattern.compile(
+          "(%s[%s]{%d})_[%2$s]{%d}".formatted(PREFIX, ALPHABET, ID_CHARS, SECRET_CHARS));
+
+  /** Creates a random key. */
+  static ApiKey create(SecureRandom random) {
+    String id = PREFIX + text(random, ID_CHARS);
+    return new ApiKey(id, id + '_' + text(random, SECRET_CHARS));
+  }
+
+  private static String text(SecureRandom random, int length) {
+    return random
+        .ints(length, 0, ALPHABET.length())
+        .collect(
+            StringBuilder::new,
+            (text, index) -> text.append(ALPHABET.charAt(index)),
+            StringBuilder::append)
+        .toString();
+  }
+
+  /** Returns the key if the text has the form of one. */
+  public static Optional<ApiKey> parse(String text) {
+    Matcher matcher = FORM.matcher(text);
+    return matcher.matches()
+        ? Optional.of(new ApiKey(requireNonNull(matcher.group(1)), text))
+        : Optional.empty();
+  }
+
+  ByteString hash() {
+    return sha256(text);
+  }
+
+  /** Returns the SHA-256 of a random text. */
+  public static ByteString sha256(String text) {
+    try {
+      return ByteString.copyFrom(
+          MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  /** The text contains the secret. */
+  @Override
+  public String toString() {
+    return id;
+  }
+}

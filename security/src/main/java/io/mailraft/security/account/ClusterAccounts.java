@@ -1,0 +1,248 @@
+package io.mailraft.security.account;
+
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.security.MessageDigest;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copy in memory of the accounts of the cluster, so that logins need neither the disk nor other
+ * nodes. One thread reads changed accounts from the replica of this node. Thread-safe.
+ */
+public final class ClusterAccounts implements KeyValueTable.Listener, AutoCloseable {
+  /** Maximum number of accounts. With short lists of limits, each uses about 1 KiB of memory. */
+  static final int ACCOUNTS_MAX = 50_000;
+
+  static final String NAMESPACE = "accounts";
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterAccounts.class);
+  private static final int PAGE = 1000;
+  private static final int RETRY_MILLIS = 200;
+
+  private final Supplier<KeyValueStore> entries;
+  private final ScheduledExecutorService reader =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("accounts").factory());
+
+  /** Names of changed accounts that the thread has not read yet. */
+  private final Set<String> changed = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean replaced = new AtomicBoolean(true);
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private volatile Optional<Accounts> current = Optional.empty();
+
+  /**
+   * All accounts.
+   *
+   * @param byKey accounts by the ids of their API keys
+   * @param hashes hashes of all passwords, in the order of their cost
+   */
+  private record Accounts(
+      Map<String, ClusterAccount> byName,
+      Map<String, ClusterAccount> byKey,
+      List<PasswordHash> hashes,
+      ReservedDomains reserved) {
+
+    static Accounts of(Map<String, ClusterAccount> byName) {
+      Map<String, ClusterAccount> byKey = new HashMap<>();
+      byName
+          .values()
+          .forEach(account -> account.keys().keySet().forEach(id -> byKey.put(id, account)));
+      return new Accounts(
+          byName,
+          byKey,
+          byName.values().stream()
+              .flatMap(account -> account.hash().stream())
+              .sorted(Comparator.comparingLong(PasswordHash::cost))
+              .toList(),
+          new ReservedDomains(
+              byName.values().stream()
+                  .flatMap(account -> account.account().limits().domains().stream())
+                  .collect(Collectors.toSet())));
+    }
+  }
+
+  /** Creates an empty copy. It must be started. */
+  public ClusterAccounts(Supplier<KeyValueStore> entries) {
+    this.entries = entries;
+  }
+
+  /** Creates a copy of a cluster without accounts. */
+  public static ClusterAccounts none() {
+    ClusterAccounts none =
+        new ClusterAccounts(
+            () -> {
+              throw new IllegalStateException("there is no cluster");
+            });
+    none.current = Optional.of(Accounts.of(Map.of()));
+    return none;
+  }
+
+  public KeyValueStore entries() {
+    return entries.get();
+  }
+
+  /** Starts to read the accounts. The queue must have been started. */
+  public void start() {
+    entries.get().onChange(this);
+    schedule();
+  }
+
+  @Override
+  public void onChange(String namespace, List<String> keys) {
+    if (namespace.equals(NAMESPACE)) {
+      changed.addAll(keys);
+      schedule();
+    }
+  }
+
+  @Override
+  public void onReplaced() {
+    replaced.set(true);
+    schedule();
+  }
+
+  private void schedule() {
+    if (!reader.isShutdown() && scheduled.compareAndSet(false, true)) {
+      var _ = reader.submit(this::read);
+    }
+  }
+
+  /** Returns after this node uses the changes of these accounts, which its replica has applied. */
+  void awaitChanges(Collection<String> names) {
+    changed.addAll(names);
+    Future<?> read = reader.submit(this::read);
+    try {
+      read.get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("cannot read the accounts", e.getCause());
+    }
+  }
+
+  private void read() {
+    scheduled.set(false);
+    boolean all = replaced.getAndSet(false);
+    Set<String> names = new HashSet<>(changed);
+    changed.removeAll(names);
+    if (!all && names.isEmpty()) {
+      return;
+    }
+    try {
+      Map<String, ClusterAccount> accounts =
+          new HashMap<>(all ? Map.of() : current.map(Accounts::byName).orElse(Map.of()));
+      if (all) {
+        readAll(accounts);
+      } else {
+        for (String name : names) {
+          accounts.remove(name);
+          entries.get().get(NAMESPACE, name).ifPresent(row -> add(accounts, row));
+        }
+      }
+      current = Optional.of(Accounts.of(accounts));
+    } catch (RuntimeException e) {
+      // The database is not open yet, or is being replaced.
+      LOG.debug("accounts not read, retrying", e);
+      replaced.set(true);
+      if (!reader.isShutdown()) {
+        var _ = reader.schedule(this::read, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    }
+  }
+
+  private void readAll(Map<String, ClusterAccount> accounts) {
+    String last = "";
+    List<KeyValueTable.Row> page;
+    do {
+      page = entries.get().list(NAMESPACE, "", last, PAGE);
+      page.forEach(row -> add(accounts, row));
+      last = page.isEmpty() ? last : page.getLast().key();
+    } while (page.size() == PAGE);
+  }
+
+  private static void add(Map<String, ClusterAccount> accounts, KeyValueTable.Row row) {
+    try {
+      accounts.put(row.key(), ClusterAccount.of(row));
+    } catch (IllegalArgumentException e) {
+      LOG.error("account disabled on this node account=\"{}\": {}", row.key(), e.getMessage());
+      accounts.put(row.key(), ClusterAccount.disabled(row));
+    }
+  }
+
+  /** Returns whether the accounts have been read. Before, nobody can be authenticated. */
+  public boolean isReady() {
+    return current.isPresent();
+  }
+
+  /** Returns the domains that accounts have; empty before the accounts have been read. */
+  public Optional<ReservedDomains> reservedDomains() {
+    return current.map(Accounts::reserved);
+  }
+
+  /** Returns the number of accounts. */
+  public int count() {
+    return current.map(accounts -> accounts.byName().size()).orElse(0);
+  }
+
+  public Stream<Account> accounts() {
+    return current.stream()
+        .flatMap(accounts -> accounts.byName().values().stream())
+        .map(ClusterAccount::account);
+  }
+
+  public Optional<ClusterAccount> find(String name) {
+    return current.flatMap(accounts -> Optional.ofNullable(accounts.byName().get(name)));
+  }
+
+  private Optional<ClusterAccount> ofKey(ApiKey key) {
+    return current.flatMap(accounts -> Optional.ofNullable(accounts.byKey().get(key.id())));
+  }
+
+  /** Returns a number that changes with each change of the account that a key belongs to. */
+  public long revision(ApiKey key) {
+    return ofKey(key).map(ClusterAccount::revision).orElse(0L);
+  }
+
+  /** Returns the account that a key belongs to; empty if the key is invalid. */
+  public Optional<Account> login(ApiKey key) {
+    return ofKey(key)
+        .flatMap(account -> Optional.ofNullable(account.keys().get(key.id())))
+        .filter(
+            known -> MessageDigest.isEqual(known.hash().toByteArray(), key.hash().toByteArray()))
+        .map(ClusterAccount.Key::account);
+  }
+
+  /**
+   * Returns the hash of some account, as {@link UsersFile#anyHash} does. Small changes of the
+   * accounts rarely change its cost.
+   */
+  public Optional<PasswordHash> anyHash(int seed) {
+    List<PasswordHash> hashes = current.map(Accounts::hashes).orElse(List.of());
+    return hashes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(hashes.get((int) ((Integer.toUnsignedLong(seed) * hashes.size()) >>> 32)));
+  }
+
+  @Override
+  public void close() {
+    reader.shutdownNow();
+  }
+}

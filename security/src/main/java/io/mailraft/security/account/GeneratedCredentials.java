@@ -1,0 +1,116 @@
+package io.mailraft.security.account;
+
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.value.HostPort;
+import java.net.InetAddress;
+import java.util.Optional;
+
+/**
+ * Credentials of a new account, as each kind of client must send them, with commands to try them.
+ *
+ * @param name account
+ * @param password generated password or API key
+ * @param token the password as a Bearer token
+ * @param sender address that the account can use as sender; empty if it cannot send mail
+ * @param config settings of the node, for the addresses in the commands
+ */
+public record GeneratedCredentials(
+    String name, String password, String token, Optional<String> sender, MailraftConfig config) {
+
+  /** Returns the credentials of an account with a new API key. */
+  public static GeneratedCredentials ofKey(
+      AccountInfo account, AddKeyResponse added, MailraftConfig config) {
+    String domain =
+        account.getDomainsList().stream()
+            .findFirst()
+            .map(pattern -> pattern.startsWith("*.") ? "mail" + pattern.substring(1) : pattern)
+            .orElse("example.com");
+    boolean canSend =
+        ClusterAccount.ofKey(ClusterAccount.rights(account.getRolesList()), added.getKey())
+            .contains(AccessRight.SEND);
+    String key = added.getSecret();
+    return new GeneratedCredentials(
+        account.getName(),
+        key,
+        key,
+        canSend ? Optional.of("a@" + domain) : Optional.empty(),
+        config);
+  }
+
+  /** Returns the URL of the HTTP listener of a node, without a path. */
+  public static String url(MailraftConfig config) {
+    HttpConfig http = config.http();
+    return (http.tls().isPresent() ? "https://" : "http://")
+        + address(http.listen(), smtp(config).hostname());
+  }
+
+  /** Returns the listener that is used in the commands. */
+  private static SmtpConfig smtp(MailraftConfig config) {
+    // A load balancer must name the client on other listeners, which swaks does not do by itself.
+    return config.smtp().stream()
+        .filter(listener -> listener.proxies().isEmpty())
+        .findFirst()
+        .orElse(config.smtp().getFirst());
+  }
+
+  /** Returns the text for the terminal. */
+  public String text() {
+    return sender.map(this::textForSending).orElseGet(this::textForReading);
+  }
+
+  private String textForReading() {
+    return """
+        HTTP Basic   %s:%s
+        HTTP Bearer  %s
+
+        curl -H %s %s/v1/admin/status
+        """
+        .formatted(name, password, token, quoted("Authorization: Bearer " + token), url(config));
+  }
+
+  private String textForSending(String from) {
+    SmtpConfig smtp = smtp(config);
+    String url = url(config) + "/v1/messages";
+    String tls = smtp.tls().isEmpty() ? "" : smtp.implicitTls() ? " --tls-on-connect" : " --tls";
+    String message =
+        " --json '{\"from\": \"" + from + "\", \"to\": \"b@example.com\", \"text\": \"test\"}' ";
+    return """
+        SMTP AUTH    name      %1$s
+                     password  %2$s
+        HTTP Basic   %1$s:%2$s
+        HTTP Bearer  %10$s
+
+        swaks --server %3$s%4$s --auth PLAIN --auth-user %5$s --auth-password %2$s --from %11$s --to b@example.com
+        curl -u %6$s%7$s%8$s
+        curl -H %9$s%7$s%8$s
+        """
+        .formatted(
+            name,
+            password,
+            address(smtp.listen(), smtp.hostname()),
+            tls,
+            quoted(name),
+            quoted(name + ":" + password),
+            message,
+            url,
+            quoted("Authorization: Bearer " + token),
+            token,
+            from);
+  }
+
+  /** Returns the address for clients. A listener on all addresses is reached by the host name. */
+  private static String address(HostPort listen, String hostname) {
+    boolean all = listen.isLiteral() && InetAddress.ofLiteral(listen.host()).isAnyLocalAddress();
+    return (all ? new HostPort(hostname, listen.port()) : listen).toString();
+  }
+
+  /** Returns a word for a shell. */
+  private static String quoted(String text) {
+    return "'" + text.replace("'", "'\\''") + "'";
+  }
+}

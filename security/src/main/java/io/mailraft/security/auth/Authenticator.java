@@ -1,0 +1,522 @@
+package io.mailraft.security.auth;
+
+import com.github.benmanes.caffeine.cache.AsyncCache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.mailraft.config.node.AccessConfig;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.account.ApiKey;
+import io.mailraft.security.account.ClusterAccount;
+import io.mailraft.security.account.ClusterAccounts;
+import io.mailraft.security.account.Credentials;
+import io.mailraft.security.account.Credentials.Password;
+import io.mailraft.security.account.Credentials.Token;
+import io.mailraft.security.account.LastLogins;
+import io.mailraft.security.account.PasswordHash;
+import io.mailraft.security.account.ReservedDomains;
+import io.mailraft.security.account.UsersFile;
+import io.mailraft.security.auth.LoginLimiter.Login;
+import io.mailraft.security.secrets.StoredSecrets;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks credentials. An account of the cluster comes before one of the users file with the same
+ * name. The hook {@code access.auth}, or else the hooks of the cluster document, decide about all
+ * other names.
+ *
+ * <p>The limits on password guessing ({@link LoginLimiter}) apply first. If a client sends equal
+ * credentials several times in parallel, they are checked once. A successful login is cached for
+ * its client for {@code access.remember}. The cache key is an HMAC with a key of this process, so
+ * the cache holds no secrets. Password hashes are computed on a small thread pool, so that a flood
+ * of logins does not use the memory and processors that mail needs.
+ */
+public final class Authenticator implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
+  private static final String MAC = "HmacSHA256";
+  private static final String HOOK = "hook ";
+  private static final int CACHED_MAX = 100_000;
+
+  /**
+   * Time after which a throttled login is answered. The delay slows guessing down and hides whether
+   * the password was checked.
+   */
+  private static final Duration LIMITED_ANSWER_DELAY = Duration.ofSeconds(1);
+
+  /** Most answers that are delayed at a time. Further answers are sent at once. */
+  private static final int DELAYED_ANSWERS_MAX = 1000;
+
+  private final ClusterAccounts cluster;
+  private final LastLogins lastLogins;
+  private final ConsoleSessions sessions;
+  private final InstantSource clock;
+  private final Optional<UsersFile> users;
+  private final Optional<AuthHook> hook;
+  private final PluginLogins plugins;
+  private final LoginLimiter limiter;
+  private final AsyncCache<ByteBuffer, AuthResult> results;
+  private final Semaphore delayedAnswers = new Semaphore(DELAYED_ANSWERS_MAX);
+  private final PasswordChecks checks;
+  private final SecretKeySpec key;
+  private final PasswordHash defaultDummyHash;
+
+  /**
+   * Account with a password.
+   *
+   * @param hash empty if the account has only API keys
+   * @param revision changes with the account, if it is one of the cluster
+   */
+  private record KnownAccount(Account account, Optional<PasswordHash> hash, long revision) {}
+
+  /**
+   * Reads the users file.
+   *
+   * @param cluster accounts of the cluster
+   * @param plugins logins that hooks of the cluster document check
+   * @param clock clock for the expiry of accounts
+   * @param nanoTime monotonic clock, like {@link System#nanoTime}
+   * @throws IOException if the users file cannot be used; the message names file and line
+   */
+  public Authenticator(
+      AccessConfig config,
+      FileWatcher watcher,
+      ClusterAccounts cluster,
+      PluginLogins plugins,
+      StoredSecrets secrets,
+      InstantSource clock,
+      LongSupplier nanoTime)
+      throws IOException {
+    this.cluster = cluster;
+    this.plugins = plugins;
+    this.lastLogins = new LastLogins(cluster::entries, cluster, clock);
+    this.sessions = new ConsoleSessions(cluster::entries, this, clock);
+    this.clock = clock;
+    SecureRandom random = new SecureRandom();
+    byte[] secret = new byte[32];
+    random.nextBytes(secret);
+    this.key = new SecretKeySpec(secret, MAC);
+    this.defaultDummyHash = PasswordHash.ofNoPassword(random);
+    this.limiter = new LoginLimiter(config, nanoTime);
+    this.results =
+        Caffeine.newBuilder()
+            .maximumSize(CACHED_MAX)
+            .expireAfterWrite(config.remember())
+            .ticker(nanoTime::getAsLong)
+            .buildAsync();
+    this.checks = new PasswordChecks(config.checksAtOnce());
+    if (config.usersFile().isPresent()) {
+      Path file = config.usersFile().get();
+      UsersFile read = new UsersFile(file);
+      users = Optional.of(read);
+      watcher.add("users file " + file, List.of(file), read::reload);
+      LOG.info("users file loaded file={} accounts={}", file, read.count());
+    } else {
+      users = Optional.empty();
+    }
+    hook = config.auth().map(url -> new AuthHook("access.auth", url, secrets));
+  }
+
+  /** Starts to store the times of logins. */
+  public void start() {
+    lastLogins.start();
+  }
+
+  /** Returns the sessions of the web console. */
+  public ConsoleSessions sessions() {
+    return sessions;
+  }
+
+  /** Returns whether there are accounts, in the cluster, in the users file or behind the hook. */
+  public boolean hasAccounts() {
+    return users.isPresent() || hasHook() || cluster.count() > 0;
+  }
+
+  /** Returns the domains that accounts have; empty before the accounts have been read. */
+  public Optional<ReservedDomains> reservedDomains() {
+    return cluster.reservedDomains();
+  }
+
+  /** Returns the accounts of the cluster, and those of the users file that they do not hide. */
+  public Stream<Account> accounts() {
+    return Stream.concat(
+        cluster.accounts(),
+        users.stream()
+            .flatMap(UsersFile::accounts)
+            .filter(account -> cluster.find(account.name()).isEmpty()));
+  }
+
+  private boolean hasHook() {
+    return hook.isPresent() || plugins.exist();
+  }
+
+  /** Checks credentials. The future never completes with an exception. */
+  public CompletableFuture<AuthResult> authenticate(
+      Credentials credentials, InetAddress client, Transport transport) {
+    if (!credentials.isSound()) {
+      return CompletableFuture.completedFuture(new AuthResult.Denied());
+    }
+    long beginNanos = System.nanoTime();
+    String site = ClientNetwork.of(client);
+    Login login = limiter.begin(site, ByteBuffer.wrap(mac(0, accountName(credentials))).getLong());
+    if (login.isLimited()) {
+      return delayed(login.limited(), beginNanos);
+    }
+    ByteBuffer digest = digest(credentials, site, transport);
+    CompletableFuture<AuthResult> result =
+        results.get(digest, (_, _) -> check(credentials, client, transport, login));
+    return result
+        .whenComplete(
+            (found, failure) -> {
+              if (!(found instanceof AuthResult.Accepted)) {
+                results.asMap().remove(digest, result);
+              }
+            })
+        .thenCompose(
+            found -> {
+              AuthResult answer = limited(login.answer(found), client);
+              return answer instanceof AuthResult.Throttled
+                  ? delayed(answer, beginNanos)
+                  : CompletableFuture.completedFuture(answer);
+            });
+  }
+
+  /**
+   * Checks the limits that do not depend on the credentials. Cached logins need this check, too.
+   */
+  private AuthResult limited(AuthResult result, InetAddress client) {
+    if (!(result instanceof AuthResult.Accepted accepted)) {
+      return result;
+    }
+    Account account =
+        accepted.account().credential().isEmpty()
+            ? withLimitsOfName(accepted.account())
+            : accepted.account();
+    Optional<String> problem = problem(account, client);
+    if (problem.isEmpty()) {
+      lastLogins.onLogin(account);
+      return new AuthResult.Accepted(account);
+    }
+    LOG.atInfo()
+        .addKeyValue("client", client.getHostAddress())
+        .addKeyValue("account", account.name())
+        .log("login refused: {}", problem.get());
+    return new AuthResult.Refused(problem.get());
+  }
+
+  /**
+   * Adds the limits of the account with the same name to a login by a hook, but none of its roles.
+   */
+  private Account withLimitsOfName(Account login) {
+    return known(login.name())
+        .map(
+            known ->
+                new Account(
+                    login.name(),
+                    false,
+                    known.account().has(AccessRight.SEND) ? login.rights() : Set.of(),
+                    known.account().limits().with(login.limits()),
+                    hookCredential(known)))
+        .orElse(login);
+  }
+
+  /** Returns a text that changes with the limits of an account. */
+  private static String hookCredential(KnownAccount known) {
+    return HOOK + known.revision() + " " + known.account().limits().anyDomain();
+  }
+
+  private Optional<String> problem(Account account, InetAddress client) {
+    if (account.limits().hasEnded(clock.millis())) {
+      return Optional.of("the account or its API key has expired");
+    }
+    return account.limits().allowsClient(client)
+        ? Optional.empty()
+        : Optional.of("the account cannot be used from your address");
+  }
+
+  private CompletableFuture<AuthResult> delayed(AuthResult answer, long beginNanos) {
+    long leftNanos = LIMITED_ANSWER_DELAY.toNanos() - (System.nanoTime() - beginNanos);
+    if (leftNanos <= 0 || !delayedAnswers.tryAcquire()) {
+      return CompletableFuture.completedFuture(answer);
+    }
+    return new CompletableFuture<AuthResult>()
+        .completeOnTimeout(answer, leftNanos, TimeUnit.NANOSECONDS)
+        .whenComplete((_, _) -> delayedAnswers.release());
+  }
+
+  private CompletableFuture<AuthResult> check(
+      Credentials credentials, InetAddress client, Transport transport, Login login) {
+    Optional<AuthResult> refusal = login.startCheck();
+    if (refusal.isPresent()) {
+      return CompletableFuture.completedFuture(refusal.get());
+    }
+    CompletableFuture<AuthResult> found;
+    try {
+      found = verify(credentials, client, transport, login.rank());
+    } catch (RejectedExecutionException e) {
+      LOG.warn("password check rejected: queue full or node stopping: {}", e.getMessage());
+      found = CompletableFuture.completedFuture(new AuthResult.Unavailable());
+    }
+    return found.handle(
+        (given, failure) -> {
+          if (failure != null) {
+            LOG.error("authentication failed with an internal error", failure);
+          }
+          AuthResult result = failure == null ? given : new AuthResult.Unavailable();
+          boolean failed = result instanceof AuthResult.Denied;
+          boolean limitReached = login.endCheck(failed);
+          if (failed) {
+            // A client can choose any name, also one that looks like other fields.
+            LOG.atInfo()
+                .addKeyValue("client", client.getHostAddress())
+                .addKeyValue("transport", transport)
+                .addKeyValue(
+                    "account", credentials instanceof Password named ? named.name() : "(token)")
+                .log("login failed{}", limitReached ? ", further logins are delayed" : "");
+          }
+          return result;
+        });
+  }
+
+  /** Returns an account that this node knows, as it is after a login with its password. */
+  Optional<Account> find(String name) {
+    return known(name).map(KnownAccount::account);
+  }
+
+  /** Returns an account of the cluster, or else of the users file. */
+  private Optional<KnownAccount> known(String name) {
+    return cluster
+        .find(name)
+        .map(known -> new KnownAccount(known.account(), known.hash(), known.revision()))
+        .or(
+            () ->
+                users
+                    .flatMap(file -> file.find(name))
+                    .map(user -> new KnownAccount(user.account(), Optional.of(user.hash()), 0)));
+  }
+
+  /** Returns whether this node knows the account, and X-Sending-Zone chooses its zones. */
+  public boolean trustsRouting(String account) {
+    return find(account).filter(Account::trustRouting).isPresent();
+  }
+
+  /** Returns the account of a client that a trusted proxy has authenticated. */
+  public Account account(String name) {
+    return find(name).orElseGet(() -> new Account(name, false));
+  }
+
+  /**
+   * Returns whether a session may continue to use an account: the account has neither expired nor
+   * changed since the login, and its password or API key still exists. A hook is asked only at the
+   * login, but the account with the name of its login must not change.
+   */
+  public boolean isCurrent(Account account) {
+    if (account.credential().isEmpty() || account.credential().startsWith(HOOK)) {
+      return known(account.name())
+              .map(Authenticator::hookCredential)
+              .orElse("")
+              .equals(account.credential())
+          && !account.limits().hasEnded(clock.millis());
+    }
+    return find(account.name(), account.credential()).filter(account::equals).isPresent();
+  }
+
+  /**
+   * Returns an account of this node as it is after a login with a password or key; empty if it has
+   * expired, or if the password or key does not exist any more.
+   *
+   * @param credential as in {@link Account}
+   */
+  Optional<Account> find(String name, String credential) {
+    Optional<ClusterAccount> known = cluster.find(name);
+    return (known.isPresent()
+            ? known.get().withCredential(credential)
+            : find(name).filter(account -> account.credential().equals(credential)))
+        .filter(account -> !account.limits().hasEnded(clock.millis()));
+  }
+
+  private CompletableFuture<AuthResult> verify(
+      Credentials credentials, InetAddress client, Transport transport, PasswordChecks.Rank rank) {
+    if (!cluster.isReady()) {
+      return CompletableFuture.completedFuture(new AuthResult.Unavailable());
+    }
+    Optional<ApiKey> apiKey = apiKey(credentials);
+    if (apiKey.isPresent()) {
+      return CompletableFuture.completedFuture(verify(apiKey.get(), credentials));
+    }
+    Optional<Password> local = local(credentials);
+    Optional<KnownAccount> account = account(credentials);
+    if (hook.isPresent() && account.isEmpty()) {
+      return hook.get().authenticate(credentials, transport);
+    }
+    if (plugins.exist() && account.isEmpty() && local.isPresent()) {
+      return plugins.authenticate(local.get(), client, transport);
+    }
+    String password = local.map(Password::password).orElse("");
+    // A check of an unknown name takes as long as that of a known one, to hide which names exist.
+    Optional<PasswordHash> known = account.flatMap(KnownAccount::hash);
+    PasswordHash hash = known.orElseGet(() -> dummyHash(local.map(Password::name).orElse("")));
+    return CompletableFuture.supplyAsync(
+        () -> {
+          boolean matches = hash.matches(password);
+          return matches && known.isPresent()
+              ? new AuthResult.Accepted(account.orElseThrow().account())
+              : new AuthResult.Denied();
+        },
+        checks.line(rank));
+  }
+
+  private AuthResult verify(ApiKey key, Credentials credentials) {
+    return cluster
+        .login(key)
+        .filter(
+            account ->
+                !(credentials instanceof Password given) || given.name().equals(account.name()))
+        .<AuthResult>map(AuthResult.Accepted::new)
+        .orElseGet(AuthResult.Denied::new);
+  }
+
+  /** Returns whether a client sends an API key. */
+  public static boolean isApiKey(Credentials credentials) {
+    return apiKey(credentials).isPresent();
+  }
+
+  /** Returns the API key that a client sends as a token, or as the password of its account. */
+  private static Optional<ApiKey> apiKey(Credentials credentials) {
+    return ApiKey.parse(
+        switch (credentials) {
+          case Password given -> given.password();
+          case Token given -> given.text();
+        });
+  }
+
+  /** Returns the hash to check for an unknown name: one with the same cost. */
+  private PasswordHash dummyHash(String name) {
+    ByteBuffer seeds = ByteBuffer.wrap(mac(generation(), "n" + name));
+    int seed = seeds.getInt();
+    long inFile = users.map(UsersFile::count).orElse(0);
+    long position = (Integer.toUnsignedLong(seeds.getInt()) * (inFile + cluster.count())) >>> 32;
+    return (position < inFile ? users.flatMap(file -> file.anyHash(seed)) : cluster.anyHash(seed))
+        .orElse(defaultDummyHash);
+  }
+
+  /** Returns the account that the credentials name, if this node knows it. */
+  private Optional<KnownAccount> account(Credentials credentials) {
+    return local(credentials).flatMap(own -> known(own.name()));
+  }
+
+  /**
+   * Returns name and password of an account that this node may know. Its token is {@code
+   * name.password}.
+   */
+  private Optional<Password> local(Credentials credentials) {
+    return switch (credentials) {
+      case Password given -> Optional.of(given);
+      case Token given -> {
+        int last = given.text().lastIndexOf('.');
+        int end = last;
+        // Name and password may contain dots. The longest known name applies.
+        while (end >= 0 && !isKnownName(given.text(), end)) {
+          end = given.text().lastIndexOf('.', end - 1);
+        }
+        int dot = end < 0 ? last : end;
+        yield dot < 0
+            ? Optional.empty()
+            : Optional.of(
+                new Password(given.text().substring(0, dot), given.text().substring(dot + 1)));
+      }
+    };
+  }
+
+  private boolean isKnownName(String token, int nameChars) {
+    return nameChars <= Credentials.NAME_CHARS_MAX
+        && find(token.substring(0, nameChars)).isPresent();
+  }
+
+  /**
+   * Returns the name under which failures are counted. Names that differ only in case are one
+   * account. A token counts for the name whose password is checked. Tokens of {@code access.auth}
+   * have no name: many tokens can begin with the same text, for example the header of a JWT. Each
+   * of them counts as an account of its own, like each API key.
+   */
+  private String accountName(Credentials credentials) {
+    Optional<ApiKey> apiKey = apiKey(credentials);
+    if (apiKey.isPresent()) {
+      return apiKey.get().id();
+    }
+    return switch (credentials) {
+      case Password given -> Quotas.account(given.name());
+      case Token given when hook.isPresent() ->
+          account(credentials)
+              .map(known -> Quotas.account(known.account().name()))
+              .orElse(given.text());
+      case Token given -> local(given).map(own -> Quotas.account(own.name())).orElse(given.text());
+    };
+  }
+
+  /**
+   * Returns the cache key of a successful login, which is valid for one client. The transport is
+   * part of the key if the hook decides, because the hook may accept only one transport.
+   */
+  private ByteBuffer digest(Credentials credentials, String site, Transport transport) {
+    Optional<ApiKey> apiKey = apiKey(credentials);
+    Optional<KnownAccount> known = apiKey.isEmpty() ? account(credentials) : Optional.empty();
+    boolean byTransport = hasHook() && apiKey.isEmpty() && known.isEmpty();
+    // A changed account gets another key, so that its earlier logins are not used any more.
+    long revision =
+        apiKey.map(cluster::revision).orElseGet(() -> known.map(KnownAccount::revision).orElse(0L));
+    String text =
+        switch (credentials) {
+          case Password given -> "p" + given.name() + '\0' + given.password();
+          case Token given -> "t" + given.text();
+        };
+    return ByteBuffer.wrap(
+        mac(
+            generation(),
+            (byTransport ? transport.name() : "") + revision + '\0' + site + '\0' + text));
+  }
+
+  /** Returns a number that changes with each reload of the users file. */
+  private long generation() {
+    return users.map(UsersFile::generation).orElse(0L);
+  }
+
+  /** Returns an HMAC with the key of this process. */
+  private byte[] mac(long generation, String text) {
+    try {
+      Mac mac = Mac.getInstance(MAC);
+      mac.init(key);
+      mac.update(ByteBuffer.allocate(Long.BYTES).putLong(generation).flip());
+      return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has " + MAC, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    checks.close();
+    lastLogins.close();
+    hook.ifPresent(AuthHook::close);
+  }
+}

@@ -1,0 +1,29 @@
+package io.mailraft.security.auth;
+
+import io.mailraft.config.quota.Quotas;
+import io.mailraft.security.account.Account;
+import java.net.InetAddress;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/** Network that counts as one client in limits: an IPv4 address or an IPv6 /64. */
+public final class ClientNetwork {
+  /** Network part of an IPv6 address, in bytes. A client can use all addresses of its /64. */
+  private static final int IPV6_NETWORK_BYTES = 8;
+
+  private ClientNetwork() {}
+
+  /** Returns the key for limits per client: the account, or the network without an account. */
+  public static String name(Optional<Account> account, InetAddress client) {
+    return account
+        .map(known -> "account " + Quotas.account(known.name()))
+        .orElseGet(() -> "address " + of(client));
+  }
+
+  /** Returns the network of an address in hexadecimal digits. */
+  public static String of(InetAddress client) {
+    byte[] address = client.getAddress();
+    return HexFormat.of()
+        .formatHex(address, 0, address.length > 4 ? IPV6_NETWORK_BYTES : address.length);
+  }
+}

@@ -1,0 +1,377 @@
+package io.mailraft.security.auth;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.api.credentials.StoredLogin;
+import io.mailraft.api.credentials.StoredSession;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.KeyValueStore.Change;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.account.AccountException;
+import io.mailraft.security.account.AccountException.Reason;
+import io.mailraft.security.account.AccountLimits;
+import io.mailraft.security.account.ApiKey;
+import io.netty.util.AttributeKey;
+import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.EnumSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Replicated sessions of the web console. Each node accepts them. A session has the present rights
+ * of its account, and ends with the password or API key that began it. Thread-safe; calls read the
+ * database.
+ */
+public final class ConsoleSessions {
+  /** Validity of a login link. */
+  public static final Duration LOGIN_TTL = Duration.ofMinutes(10);
+
+  /** Length of a session. */
+  public static final Duration SESSION_TTL = Duration.ofHours(12);
+
+  private static final String LOGINS = "console-logins";
+  private static final String SESSIONS = "console-sessions";
+
+  /**
+   * Sessions that one account can begin within {@link #SESSION_TTL}. Each of them writes to the log
+   * of the cluster.
+   */
+  private static final int SESSIONS_PER_ACCOUNT_MAX = 50;
+
+  /** Key that no token has. */
+  private static final String NO_KEY = "none";
+
+  private static final int PAGE = 1000;
+  private static final int TOKEN_BYTES = 32;
+
+  private final Supplier<KeyValueStore> entries;
+  private final Authenticator authenticator;
+  private final InstantSource clock;
+  private final SecureRandom random = new SecureRandom();
+
+  ConsoleSessions(
+      Supplier<KeyValueStore> entries, Authenticator authenticator, InstantSource clock) {
+    this.entries = entries;
+    this.authenticator = authenticator;
+    this.clock = clock;
+  }
+
+  /**
+   * Secret of a login link or session. {@code toString} does not reveal it.
+   *
+   * @param untilMillis end of its validity, Unix milliseconds
+   */
+  public record Token(String text, long untilMillis) {
+    @Override
+    public String toString() {
+      return "a token";
+    }
+  }
+
+  /**
+   * Valid session.
+   *
+   * @param untilMillis end of the session, Unix milliseconds
+   */
+  public record Session(Account account, long untilMillis) {
+    private static final AttributeKey<Session> KEY = AttributeKey.valueOf(Session.class, "SESSION");
+
+    /** Returns the session of an HTTP request; empty if its client has authenticated otherwise. */
+    public static Optional<Session> of(ServiceRequestContext context) {
+      return Optional.ofNullable(context.attr(KEY));
+    }
+
+    /**
+     * Attaches the session and its account to an HTTP request.
+     *
+     * @param current returns whether the session is still valid
+     */
+    public void attachTo(ServiceRequestContext context, BooleanSupplier current) {
+      account.attachTo(context, current);
+      context.setAttr(KEY, this);
+    }
+  }
+
+  /**
+   * Creates a link for an operator who has the token of the admin port. The session has all rights.
+   *
+   * @param operator name for the audit log
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Token createOperatorLogin(String operator) throws QueueException {
+    // No account can have this name, so the session owns no messages of an account.
+    return createLogin(
+        StoredSession.newBuilder().setAccount(operator + ": console").setOperator(true).build());
+  }
+
+  /**
+   * Creates a link for an account.
+   *
+   * @throws AccountException if there is no such account, or it cannot use the console
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Token createLogin(String name) throws AccountException, QueueException {
+    Account account =
+        authenticator
+            .find(name)
+            .orElseThrow(() -> new AccountException(Reason.UNKNOWN, "there is no account " + name));
+    return createLogin(session(account));
+  }
+
+  private Token createLogin(StoredSession session) throws QueueException {
+    Token token = token(LOGIN_TTL);
+    StoredLogin login =
+        StoredLogin.newBuilder().setSession(session).setUntilMillis(token.untilMillis()).build();
+    var _ = entries.get().write(List.of(create(LOGINS, token, login)));
+    deleteEnded(LOGINS, row -> parse(StoredLogin.parser(), row).getUntilMillis());
+    return token;
+  }
+
+  private static StoredSession session(Account account) throws AccountException {
+    if (!account.has(AccessRight.READ)) {
+      throw new AccountException(
+          Reason.INVALID,
+          "account " + account.name() + " cannot use the console, which requires the role read");
+    }
+    return StoredSession.newBuilder()
+        .setAccount(account.name())
+        .setCredential(account.credential())
+        .build();
+  }
+
+  /**
+   * Begins a session with the token of a login link, which is then used up.
+   *
+   * @return empty if the token is unknown, used or expired
+   * @throws AccountException if the account has begun too many sessions
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Optional<Token> begin(String token) throws AccountException, QueueException {
+    Optional<KeyValueTable.Row> row = entries.get().get(LOGINS, key(token));
+    Optional<StoredLogin> login = row.map(found -> parse(StoredLogin.parser(), found));
+    if (login.isEmpty()
+        || login.get().getUntilMillis() <= clock.millis()
+        || account(login.get().getSession()).isEmpty()) {
+      return Optional.empty();
+    }
+    return begin(
+        login.get().getSession(),
+        List.of(new Change(LOGINS, key(token), Optional.empty(), row.get().revision())));
+  }
+
+  /**
+   * Begins a session of a client that has authenticated with a password or API key.
+   *
+   * @throws AccountException if the account cannot use the console, or has begun too many sessions
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Token begin(Account account) throws AccountException, QueueException {
+    return begin(session(account), List.of())
+        .orElseThrow(() -> new IllegalStateException("two random tokens are equal"));
+  }
+
+  private Optional<Token> begin(StoredSession session, List<Change> login)
+      throws AccountException, QueueException {
+    if (!session.getOperator() && count(session.getAccount()) >= SESSIONS_PER_ACCOUNT_MAX) {
+      throw new AccountException(
+          Reason.LIMIT,
+          "account %s has begun %d sessions within %d hours; try again later"
+              .formatted(session.getAccount(), SESSIONS_PER_ACCOUNT_MAX, SESSION_TTL.toHours()));
+    }
+    Token token = token(SESSION_TTL);
+    List<Change> changes = new ArrayList<>(login);
+    changes.add(
+        create(
+            SESSIONS,
+            token,
+            session.toBuilder()
+                .setSinceMillis(clock.millis())
+                .setUntilMillis(token.untilMillis())
+                .build()));
+    if (!entries.get().write(changes)) {
+      return Optional.empty(); // Somebody else has used the link at the same time.
+    }
+    deleteEnded(SESSIONS, row -> parse(StoredSession.parser(), row).getUntilMillis());
+    return Optional.of(token);
+  }
+
+  private int count(String account) {
+    return keys(
+            SESSIONS,
+            row -> {
+              StoredSession session = parse(StoredSession.parser(), row);
+              return session.getAccount().equals(account)
+                  && session.getUntilMillis() > clock.millis();
+            })
+        .size();
+  }
+
+  /** Returns the keys of the rows that match. */
+  private List<String> keys(String namespace, Predicate<KeyValueTable.Row> matches) {
+    List<String> keys = new ArrayList<>();
+    String last = "";
+    List<KeyValueTable.Row> page;
+    do {
+      page = entries.get().list(namespace, "", last, PAGE);
+      for (KeyValueTable.Row row : page) {
+        if (matches.test(row)) {
+          keys.add(row.key());
+        }
+        last = row.key();
+      }
+    } while (page.size() == PAGE);
+    return keys;
+  }
+
+  /** Returns the session with a token; empty if the token is unknown or the session has ended. */
+  public Optional<Session> find(String token, InetAddress client) {
+    return entries
+        .get()
+        .get(SESSIONS, key(token))
+        .map(row -> parse(StoredSession.parser(), row))
+        .filter(this::isOpen)
+        .flatMap(
+            session ->
+                account(session)
+                    .filter(account -> account.limits().allowsClient(client))
+                    .map(account -> new Session(account, session.getUntilMillis())));
+  }
+
+  private Optional<Account> account(StoredSession session) {
+    return session.getOperator()
+        ? Optional.of(
+            new Account(
+                session.getAccount(),
+                true,
+                EnumSet.allOf(AccessRight.class),
+                AccountLimits.ANY_DOMAIN,
+                ""))
+        : authenticator.find(session.getAccount(), session.getCredential());
+  }
+
+  /**
+   * Ends a session.
+   *
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void end(String token) throws QueueException {
+    markEnded(key(token));
+  }
+
+  /**
+   * Result of {@link #endAll}.
+   *
+   * @param logins unused login links that were deleted
+   */
+  public record Ended(int sessions, int logins) {}
+
+  /**
+   * Ends the selected sessions, and deletes the login links that would begin such sessions.
+   *
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Ended endAll(Predicate<StoredSession> selected) throws QueueException {
+    // After a write, this replica has all links and sessions that other nodes have created before.
+    var _ = entries.get().write(List.of(new Change(LOGINS, NO_KEY, Optional.empty(), 0)));
+    // Links come first, so that a link that is used meanwhile appears as a session.
+    List<String> logins =
+        keys(
+            LOGINS,
+            row -> {
+              StoredLogin login = parse(StoredLogin.parser(), row);
+              return login.getUntilMillis() > clock.millis() && selected.test(login.getSession());
+            });
+    for (String key : logins) {
+      entries.get().delete(LOGINS, key);
+    }
+    List<String> sessions =
+        keys(
+            SESSIONS,
+            row -> {
+              StoredSession session = parse(StoredSession.parser(), row);
+              return isOpen(session) && selected.test(session);
+            });
+    for (String key : sessions) {
+      markEnded(key);
+    }
+    return new Ended(sessions.size(), logins.size());
+  }
+
+  private boolean isOpen(StoredSession session) {
+    return !session.getEnded() && session.getUntilMillis() > clock.millis();
+  }
+
+  private void markEnded(String key) throws QueueException {
+    entries
+        .get()
+        .update(
+            SESSIONS,
+            key,
+            value ->
+                value.map(
+                    bytes ->
+                        parse(StoredSession.parser(), bytes).toBuilder()
+                            .setEnded(true)
+                            .build()
+                            .toByteString()));
+  }
+
+  /** Deletes rows that have ended, from a random position on. So each call reads only one page. */
+  private void deleteEnded(String namespace, Function<KeyValueTable.Row, Long> untilMillis)
+      throws QueueException {
+    long now = clock.millis();
+    List<Change> ended =
+        entries.get().list(namespace, "", key(token(SESSION_TTL).text()), PAGE).stream()
+            .filter(row -> untilMillis.apply(row) <= now)
+            .map(row -> new Change(namespace, row.key(), Optional.empty(), row.revision()))
+            .toList();
+    if (!ended.isEmpty()) {
+      var _ = entries.get().write(ended); // If another node deletes them, the next call goes on.
+    }
+  }
+
+  private Token token(Duration ttl) {
+    byte[] bytes = new byte[TOKEN_BYTES];
+    random.nextBytes(bytes);
+    return new Token(
+        Base64.getUrlEncoder().withoutPadding().encodeToString(bytes),
+        clock.millis() + ttl.toMillis());
+  }
+
+  private static Change create(String namespace, Token token, MessageLite value) {
+    return new Change(namespace, key(token.text()), Optional.of(value.toByteString()), 0);
+  }
+
+  /** Tokens are stored as hashes, so that a copy of the database opens no session. */
+  private static String key(String token) {
+    return HexFormat.of().formatHex(ApiKey.sha256(token).toByteArray());
+  }
+
+  private static <T> T parse(Parser<T> parser, KeyValueTable.Row row) {
+    return parse(parser, row.value());
+  }
+
+  private static <T> T parse(Parser<T> parser, ByteString value) {
+    try {
+      return parser.parseFrom(value);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("cannot parse a session", e);
+    }
+  }
+}

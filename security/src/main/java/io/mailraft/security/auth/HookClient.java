@@ -1,0 +1,159 @@
+package io.mailraft.security.auth;
+
+import com.linecorp.armeria.client.circuitbreaker.CircuitBreaker;
+import io.mailraft.config.hook.HookConfig;
+import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.delivery.tls.Authorities;
+import io.mailraft.delivery.tls.ChainLimits;
+import io.mailraft.security.secrets.StoredSecrets;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * HTTP client for one hook of the operator's application. Limits size and time of an answer. A
+ * circuit breaker skips calls for some seconds after half of them have failed.
+ */
+public final class HookClient implements AutoCloseable {
+  private static final long RESPONSE_BYTES_MAX = 256 << 10;
+  private static final int BREAKER_CALLS_MIN = 10;
+  private static final double BREAKER_FAILURE_RATE = 0.5;
+  private static final Duration BREAKER_OPEN_TIME = Duration.ofSeconds(3);
+
+  /** Status codes that a reverse proxy returns while the application is down: 502 to 504. */
+  private static final Set<Integer> PROXY_ERRORS = Set.of(502, 503, 504);
+
+  private static final Set<Integer> STATUS_WITHOUT_BODY = Set.of(204, 205, 304);
+
+  private final HttpClient client;
+  private final CircuitBreaker breaker;
+  private final URI url;
+  private final Duration timeout;
+  private final SecretHeaders secretHeaders;
+  private final StoredSecrets secrets;
+
+  /**
+   * An answer of the application.
+   *
+   * @param headers all header fields, including those that describe the length of the body
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Answers are never compared.
+  public record Answer(int status, HttpHeaders headers, byte[] body) {
+
+    /** Returns whether the status is 2xx. */
+    public boolean isSuccess() {
+      return status / 100 == 2;
+    }
+
+    /**
+     * Returns whether the body may be incomplete. Without Content-Length and chunked encoding, a
+     * body ends when the connection closes. If the application fails at that moment, the answer
+     * looks the same (RFC 9112 8). A body that breaks off in any other case fails the call.
+     */
+    public boolean mayBeCutOff() {
+      return !STATUS_WITHOUT_BODY.contains(status)
+          && headers.firstValue("content-length").isEmpty()
+          && headers.firstValue("transfer-encoding").isEmpty();
+    }
+  }
+
+  /** Creates a client for one hook, whose name is for error messages. */
+  public HookClient(String name, HookConfig config, StoredSecrets secrets) {
+    this.secretHeaders = config.secretHeaders();
+    this.secrets = secrets;
+    this.timeout = config.timeout();
+    this.url = withPath(config.url());
+    this.client = httpClient().connectTimeout(timeout).build();
+    this.breaker =
+        CircuitBreaker.builder(name)
+            .minimumRequestThreshold(BREAKER_CALLS_MIN)
+            .failureRateThreshold(BREAKER_FAILURE_RATE)
+            .circuitOpenWindow(BREAKER_OPEN_TIME)
+            .build();
+  }
+
+  /** Returns a builder of clients for the operator's services. They use the JDK's authorities. */
+  public static HttpClient.Builder httpClient() {
+    try {
+      // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
+      return HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .proxy(HttpClient.Builder.NO_PROXY)
+          .sslContext(ChainLimits.context(Authorities.load(Optional.empty())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static URI withPath(URI url) {
+    return url.getRawPath() == null || url.getRawPath().isEmpty() ? url.resolve("/") : url;
+  }
+
+  /** Returns the configured URL, with a path. */
+  public URI url() {
+    return url;
+  }
+
+  /**
+   * Sends a request with the secret header fields. The future fails if a secret is missing, or no
+   * complete answer arrives within the timeout.
+   */
+  public CompletableFuture<Answer> call(HttpRequest request) {
+    // The caller can be an event loop, which must not read the database.
+    return secretHeaders.secrets().isEmpty()
+        ? send(request)
+        : CompletableFuture.supplyAsync(() -> withSecrets(request), Thread::startVirtualThread)
+            .thenCompose(this::send);
+  }
+
+  private HttpRequest withSecrets(HttpRequest request) {
+    HttpRequest.Builder copy = HttpRequest.newBuilder(request, (_, _) -> true);
+    try {
+      secrets.values(secretHeaders).forEach(copy::setHeader);
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+    return copy.build();
+  }
+
+  private CompletableFuture<Answer> send(HttpRequest request) {
+    if (!breaker.tryRequest()) {
+      return CompletableFuture.failedFuture(
+          new IOException("call skipped for some seconds, because many calls have failed"));
+    }
+    CompletableFuture<HttpResponse<byte[]>> sent =
+        client.sendAsync(
+            request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), RESPONSE_BYTES_MAX));
+    // The timeout of a JDK request would cover only the header.
+    return sent.copy()
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .whenComplete(
+            (answer, failure) -> {
+              if (failure != null) {
+                sent.cancel(true);
+              }
+              if (failure != null || PROXY_ERRORS.contains(answer.statusCode())) {
+                breaker.onFailure();
+              } else {
+                breaker.onSuccess();
+              }
+            })
+        .thenApply(answer -> new Answer(answer.statusCode(), answer.headers(), answer.body()));
+  }
+
+  @Override
+  public void close() {
+    client.shutdownNow();
+  }
+}

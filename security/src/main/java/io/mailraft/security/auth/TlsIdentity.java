@@ -1,0 +1,124 @@
+package io.mailraft.security.auth;
+
+import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.common.TlsProvider;
+import io.mailraft.config.node.ListenerCertificate;
+import io.mailraft.queue.raft.auth.Signatures;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.List;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
+
+/**
+ * Certificate and private key of a listener. They are reloaded when their files change. Handshakes
+ * in progress continue with the previous certificate. A certificate that does not match the key is
+ * rejected, so the two files need not be replaced at the same moment.
+ */
+public final class TlsIdentity {
+  /** Enabled TLS versions (RFC 8996). */
+  public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+
+  /** Only clients without session tickets need the cache. They choose the size of their entries. */
+  private static final int CACHED_SESSIONS_MAX = 50;
+
+  private static final char[] NO_PASSWORD = {};
+  private static final byte[] TEST_DATA = "proof".getBytes(StandardCharsets.US_ASCII);
+
+  private final ListenerCertificate files;
+  private volatile Loaded loaded;
+
+  private record Loaded(TlsKeyPair pair, SSLContext context) {}
+
+  /**
+   * Reads the files.
+   *
+   * @throws IOException if the files cannot be used; the message names them
+   */
+  public TlsIdentity(ListenerCertificate files, FileWatcher watcher) throws IOException {
+    this.files = files;
+    // Before the load, so that a change during the load is not missed.
+    watcher.add(
+        "certificate " + files.certificate() + " and its key",
+        List.of(files.certificate(), files.key()),
+        this::reload);
+    this.loaded = load(files);
+  }
+
+  private void reload() throws IOException {
+    loaded = load(files);
+  }
+
+  /** Returns the context for SMTP sockets. */
+  public SSLContext context() {
+    return loaded.context();
+  }
+
+  /** Returns the provider for Armeria, which calls it at each handshake. */
+  public TlsProvider provider() {
+    return _ -> loaded.pair();
+  }
+
+  /** Returns the negotiated version and cipher in the form that envelopes store. */
+  public static String words(SSLSession session) {
+    return "version=" + session.getProtocol() + " cipher=" + session.getCipherSuite();
+  }
+
+  private static Loaded load(ListenerCertificate files) throws IOException {
+    try {
+      TlsKeyPair read = TlsKeyPair.of(files.key().toFile(), files.certificate().toFile());
+      List<X509Certificate> chain = read.certificateChain();
+      if (chain.isEmpty()) {
+        throw new IOException(files.certificate() + " holds no certificate");
+      }
+      TlsKeyPair pair = TlsKeyPair.of(jdkKey(read.privateKey()), chain);
+      if (!isKeyPair(pair.privateKey(), chain.getFirst())) {
+        throw new IOException(files.key() + " is not the key of " + files.certificate());
+      }
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, NO_PASSWORD);
+      store.setKeyEntry(
+          "own", pair.privateKey(), NO_PASSWORD, chain.toArray(X509Certificate[]::new));
+      KeyManagerFactory keys =
+          KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+      keys.init(store, NO_PASSWORD);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(keys.getKeyManagers(), null, null);
+      context.getServerSessionContext().setSessionCacheSize(CACHED_SESSIONS_MAX);
+      return new Loaded(pair, context);
+    } catch (GeneralSecurityException | RuntimeException e) {
+      throw new IOException(
+          "cannot use "
+              + files.certificate()
+              + " and "
+              + files.key()
+              + "; expected a PEM certificate and its PEM private key without a password: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  private static boolean isKeyPair(PrivateKey key, X509Certificate certificate)
+      throws GeneralSecurityException {
+    return key.getAlgorithm().equals(certificate.getPublicKey().getAlgorithm())
+        && Signatures.isValid(
+            certificate.getPublicKey(), TEST_DATA, Signatures.sign(key, TEST_DATA));
+  }
+
+  /**
+   * Returns a key that the JDK accepts. Armeria reads keys with Bouncy Castle, whose elliptic curve
+   * keys have another class and name.
+   */
+  private static PrivateKey jdkKey(PrivateKey key) throws GeneralSecurityException {
+    String algorithm = key.getAlgorithm().equals("ECDSA") ? "EC" : key.getAlgorithm();
+    return KeyFactory.getInstance(algorithm)
+        .generatePrivate(new PKCS8EncodedKeySpec(key.getEncoded()));
+  }
+}

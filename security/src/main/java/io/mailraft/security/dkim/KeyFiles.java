@@ -1,0 +1,107 @@
+package io.mailraft.security.dkim;
+
+import io.mailraft.config.value.DomainName;
+import io.mailraft.security.secrets.SecretsUnavailableException;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Import of key files {@code DOMAIN.SELECTOR.pem} from a directory. A file is imported if it is
+ * newer than the stored key, or than its removal. Used by one thread.
+ */
+final class KeyFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyFiles.class);
+  private static final String SUFFIX = ".pem";
+  private static final int FILE_BYTES_MAX = 64 << 10;
+
+  /** Time after a change of the directory in which files may still be incomplete. */
+  private static final Duration SETTLED_AFTER = Duration.ofMinutes(1);
+
+  private static final int REPORTED_MAX = 1_000;
+
+  private final Path directory;
+  private final DkimKeys keys;
+
+  /** Problems that were logged. */
+  private final Set<String> reported = new HashSet<>();
+
+  private Optional<FileTime> imported = Optional.empty();
+
+  KeyFiles(Path directory, DkimKeys keys) {
+    this.directory = directory;
+    this.keys = keys;
+  }
+
+  /** Imports new files if the directory was changed since the last import. */
+  void importNew() {
+    try {
+      FileTime changed = Files.getLastModifiedTime(directory);
+      if (imported.filter(changed::equals).isPresent()) {
+        return;
+      }
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + SUFFIX)) {
+        for (Path file : files) {
+          importFile(file);
+        }
+      }
+      boolean isSettled =
+          changed
+              .toInstant()
+              .plus(SETTLED_AFTER)
+              .isBefore(Instant.now()); // Time of the file system.
+      imported = isSettled ? Optional.of(changed) : Optional.empty();
+    } catch (NoSuchFileException e) {
+      imported = Optional.empty(); // Most nodes have no such directory.
+    } catch (IOException e) {
+      LOG.warn("DKIM keys not imported directory={}: {}", directory, e.toString());
+    } catch (SecretsUnavailableException e) {
+      LOG.warn("DKIM keys not imported directory={}: {}", directory, e.getMessage());
+    }
+  }
+
+  private void importFile(Path file) throws SecretsUnavailableException {
+    String name = String.valueOf(file.getFileName());
+    String stem = name.substring(0, name.length() - SUFFIX.length());
+    int dot = stem.lastIndexOf('.');
+    Optional<String> domain = dot < 0 ? Optional.empty() : DomainName.of(stem.substring(0, dot));
+    Optional<String> selector = DomainName.of(stem.substring(dot + 1));
+    if (domain.isEmpty() || selector.isEmpty()) {
+      report(file, "the name must be DOMAIN.SELECTOR.pem");
+      return;
+    }
+    try {
+      long fileMillis = Files.getLastModifiedTime(file).toMillis();
+      Optional<DkimKey> stored = keys.find(domain.get(), selector.get());
+      if (stored.filter(key -> key.writtenMillis() >= fileMillis).isPresent()) {
+        return;
+      }
+      if (Files.size(file) > FILE_BYTES_MAX) {
+        throw new IOException("too large for a key");
+      }
+      DkimKey key = keys.importKey(domain.get(), selector.get(), Files.readString(file));
+      if (stored.isEmpty() || stored.get().revision() != key.revision()) {
+        LOG.info("DKIM key imported domain={} selector={}", key.domain(), key.selector());
+      }
+    } catch (IOException | DkimKeyException e) {
+      report(file, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Logs an invalid file once. */
+  private void report(Path file, String problem) {
+    if (reported.size() < REPORTED_MAX && reported.add(file + " " + problem)) {
+      LOG.warn("DKIM key not imported file={}: {}", file, problem);
+    }
+  }
+}

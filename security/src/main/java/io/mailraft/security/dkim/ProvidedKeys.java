@@ -1,0 +1,192 @@
+package io.mailraft.security.dkim;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.secrets.StoredDkimKey;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.security.secrets.SealedEntries;
+import io.mailraft.security.secrets.SecretsKey;
+import io.mailraft.security.secrets.SecretsKeyAgreement;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * DKIM keys that the operator's application returns with its decision about a message ({@code
+ * access.config}). Each key is stored once, and messages contain only its id. Thread-safe.
+ */
+public final class ProvidedKeys {
+  private static final Logger LOG = LoggerFactory.getLogger(ProvidedKeys.class);
+  private static final String NAMESPACE = SealedEntries.PROVIDED_DKIM_KEY.namespace();
+  private static final int IDS_MAX = 100_000;
+  private static final int ID_BYTES = 16;
+
+  /** Time after which the entry of a key in use is written again, to show that it is in use. */
+  private static final Duration RENEWED_AFTER = Duration.ofDays(30);
+
+  /** Longer than a message can wait: a year of delay, and a month of attempts. */
+  private static final Duration UNUSED_MAX = Duration.ofDays(450);
+
+  private final SecretsKey secretsKey;
+  private final SecretsKeyAgreement agreement;
+  private final Supplier<KeyValueStore> entries;
+  private final InstantSource clock;
+
+  /** Ids of keys that are stored and do not need a renewal soon. */
+  private final Cache<String, Boolean> known =
+      Caffeine.newBuilder().maximumSize(IDS_MAX).expireAfterWrite(Duration.ofDays(1)).build();
+
+  /** Creates the table. */
+  public ProvidedKeys(
+      SecretsKey secretsKey,
+      SecretsKeyAgreement agreement,
+      Supplier<KeyValueStore> entries,
+      InstantSource clock) {
+    this.secretsKey = secretsKey;
+    this.agreement = agreement;
+    this.entries = entries;
+    this.clock = clock;
+  }
+
+  /**
+   * Stores the keys of an answer, and returns the answer with their ids instead of the private
+   * keys. An id is empty if the key cannot be stored now.
+   *
+   * @throws IOException if a key is invalid; the message contains nothing of the key
+   */
+  public DkimOrder store(DkimOrder order) throws IOException {
+    DkimOrder.Builder stored = order.toBuilder().clearKeys();
+    for (io.mailraft.api.log.DkimKey key : order.getKeysList()) {
+      Optional<String> domain = DomainName.of(key.getDomainName());
+      Optional<String> selector = DomainName.of(key.getKeySelector());
+      if (domain.isEmpty() || selector.isEmpty()) {
+        throw new IOException("dkim.keys: invalid domainName or keySelector");
+      }
+      stored.addKeys(
+          io.mailraft.api.log.DkimKey.newBuilder()
+              .setDomainName(domain.get())
+              .setKeySelector(selector.get())
+              .setId(store(domain.get(), selector.get(), key.getPrivateKey())));
+    }
+    return stored.build();
+  }
+
+  private String store(String domain, String selector, String pem) throws IOException {
+    String id = id(domain + "/" + selector + "/" + pem);
+    if (known.getIfPresent(id) != null) {
+      return id;
+    }
+    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, id);
+    long oldest = clock.millis() - RENEWED_AFTER.toMillis();
+    try {
+      if (row.isEmpty()) {
+        DkimKeyPair pair = DkimKeyPair.parse(pem);
+        Optional<String> problem = agreement.problem();
+        if (problem.isPresent()) {
+          LOG.warn("DKIM key of access.config not stored domain={}: {}", domain, problem.get());
+          return "";
+        }
+        StoredDkimKey stored =
+            StoredDkimKey.newBuilder()
+                .setDomain(domain)
+                .setSelector(selector)
+                .setAlgorithm(pair.algorithm().keyType())
+                .setPrivateKey(secretsKey.seal(bound(id), pair.privateKey()))
+                .setRecord(pair.record())
+                .setCreatedMillis(clock.millis())
+                .build();
+        entries.get().put(NAMESPACE, id, stored.toByteString());
+      } else if (row.get().writtenMillis() < oldest) {
+        ByteString value = row.get().value();
+        var _ =
+            entries
+                .get()
+                .write(
+                    List.of(
+                        new KeyValueStore.Change(
+                            NAMESPACE, id, Optional.of(value), row.get().revision())));
+      }
+    } catch (IllegalArgumentException e) {
+      throw new IOException("dkim.keys: " + e.getMessage());
+    } catch (QueueException e) {
+      LOG.warn("DKIM key of access.config not stored domain={}: {}", domain, e.getMessage());
+      return row.isPresent() ? id : "";
+    }
+    known.put(id, true);
+    return id;
+  }
+
+  private static String id(String text) {
+    try {
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
+      return HexFormat.of().formatHex(hash, 0, ID_BYTES);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  private static String bound(String id) {
+    return SealedEntries.PROVIDED_DKIM_KEY.bound(id);
+  }
+
+  /**
+   * Returns a key for signing; empty if it is not stored.
+   *
+   * @throws IOException if this node cannot decrypt it
+   */
+  Optional<SigningKey> signingKey(String id) throws IOException {
+    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, id);
+    if (row.isEmpty()) {
+      return Optional.empty();
+    }
+    StoredDkimKey stored;
+    try {
+      stored = StoredDkimKey.parseFrom(row.get().value());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IOException("stored DKIM key " + id + " is damaged", e);
+    }
+    byte[] pkcs8 = secretsKey.open(bound(id), stored.getPrivateKey());
+    return Optional.of(
+        DkimKeys.signingKey(stored.getDomain(), stored.getSelector(), stored, pkcs8));
+  }
+
+  /**
+   * Deletes keys on one page that no message can need any more.
+   *
+   * @param after last id of the previous page; empty: first page
+   * @return last id of this page; empty after the last page
+   */
+  String deleteUnused(String after, int limit) throws QueueException {
+    List<KeyValueTable.Row> page = entries.get().list(NAMESPACE, "", after, limit);
+    long oldest = clock.millis() - UNUSED_MAX.toMillis();
+    List<KeyValueStore.Change> changes =
+        page.stream()
+            .filter(row -> row.writtenMillis() < oldest)
+            .map(
+                row ->
+                    new KeyValueStore.Change(
+                        NAMESPACE, row.key(), Optional.empty(), row.revision()))
+            .toList();
+    if (!changes.isEmpty()) {
+      var _ = entries.get().write(changes);
+    }
+    return page.size() < limit ? "" : page.getLast().key();
+  }
+}

@@ -1,0 +1,141 @@
+package io.mailraft.security.secrets;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.secrets.SealedSecret;
+import io.mailraft.delivery.SecretReader;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Secrets of the cluster by name, such as passwords for relay hosts. They are replicated in
+ * encrypted form. The cluster document refers to them by name.
+ */
+public final class SecretStore implements SecretReader {
+  /** Maximum size of a secret, in bytes. */
+  public static final int BYTES_MAX = 64 << 10;
+
+  private static final String NAMESPACE = SealedEntries.SECRET.namespace();
+  private static final int NAME_CHARS_MAX = 100;
+
+  private final SecretsKey key;
+  private final SecretsKeyAgreement agreement;
+  private final Supplier<KeyValueStore> entries;
+
+  public SecretStore(
+      SecretsKey key, SecretsKeyAgreement agreement, Supplier<KeyValueStore> entries) {
+    this.key = key;
+    this.agreement = agreement;
+    this.entries = entries;
+  }
+
+  /** Returns whether a text can be the name of a secret. */
+  public static boolean isName(String name) {
+    return !name.isEmpty()
+        && name.length() <= NAME_CHARS_MAX
+        && name.chars()
+            .allMatch(c -> c < 0x80 && (Character.isLetterOrDigit(c) || "._-".indexOf(c) >= 0));
+  }
+
+  /** Returns whether there is a secret with this name. */
+  public boolean exists(String name) {
+    return entries.get().get(NAMESPACE, name).isPresent();
+  }
+
+  /** Creates or replaces a secret. */
+  public void set(String name, byte[] secret) throws SecretsUnavailableException {
+    Optional<String> problem = agreement.problem();
+    if (problem.isPresent()) {
+      throw new SecretsUnavailableException(problem.get());
+    }
+    try {
+      entries
+          .get()
+          .put(NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret).toByteString());
+    } catch (QueueException e) {
+      throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
+    }
+  }
+
+  /** Creates a secret, unless there is one with this name. */
+  public void create(String name, byte[] secret) throws SecretsUnavailableException {
+    Optional<String> problem = agreement.problem();
+    if (problem.isPresent()) {
+      throw new SecretsUnavailableException(problem.get());
+    }
+    try {
+      ByteString sealed = key.seal(SealedEntries.SECRET.bound(name), secret).toByteString();
+      // Not written if another node has created the secret at the same time.
+      var _ =
+          entries
+              .get()
+              .write(List.of(new KeyValueStore.Change(NAMESPACE, name, Optional.of(sealed), 0)));
+    } catch (QueueException e) {
+      throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
+    }
+  }
+
+  /** Deletes a secret. Returns whether it existed. */
+  public boolean remove(String name) throws SecretsUnavailableException {
+    if (entries.get().get(NAMESPACE, name).isEmpty()) {
+      return false;
+    }
+    try {
+      entries.get().delete(NAMESPACE, name);
+      return true;
+    } catch (QueueException e) {
+      throw new SecretsUnavailableException("secret not deleted: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Returns a secret; empty if there is none with this name.
+   *
+   * @throws IOException if this node cannot decrypt it
+   */
+  public Optional<byte[]> get(String name) throws IOException {
+    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, name);
+    if (row.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          key.open(SealedEntries.SECRET.bound(name), SealedSecret.parseFrom(row.get().value())));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IOException("secret " + name + " is damaged", e);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Optional<String>> read(String name) {
+    CompletableFuture<Optional<String>> result = new CompletableFuture<>();
+    Thread.ofVirtual()
+        .name("secret-" + name)
+        .start(
+            () -> {
+              try {
+                result.complete(get(name).map(secret -> new String(secret, UTF_8)));
+              } catch (IOException | RuntimeException e) {
+                result.completeExceptionally(e);
+              }
+            });
+    return result;
+  }
+
+  /**
+   * Returns the names of secrets with the times of their last change, by name.
+   *
+   * @param after only names after this one
+   */
+  public List<KeyValueTable.Row> list(String after, int limit) {
+    return entries.get().list(NAMESPACE, "", after, limit);
+  }
+}

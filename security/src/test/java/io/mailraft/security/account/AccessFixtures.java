@@ -1,0 +1,110 @@
+package io.mailraft.security.account;
+
+import io.mailraft.config.hook.HookConfig;
+import io.mailraft.config.node.AccessConfig;
+import io.mailraft.config.node.ListenerCertificate;
+import io.mailraft.security.auth.Authenticator;
+import io.mailraft.security.auth.FileWatcher;
+import io.mailraft.security.auth.PluginLogins;
+import io.mailraft.testkit.PeerCertificate;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.bouncycastle.crypto.generators.OpenBSDBCrypt;
+
+/** Settings, accounts and certificates for tests of access control. */
+public final class AccessFixtures {
+  private static final int BCRYPT_COST_MIN = 4;
+
+  private AccessFixtures() {}
+
+  /** Returns access settings with defaults for everything else. */
+  public static AccessConfig access(Optional<Path> users, Optional<HookConfig> auth) {
+    return access(users, auth, 20, 100);
+  }
+
+  public static AccessConfig access(
+      Optional<Path> users, Optional<HookConfig> auth, int perAddress, int perAccount) {
+    return new AccessConfig(
+        users,
+        auth,
+        Optional.empty(),
+        Duration.ofSeconds(30),
+        perAddress,
+        perAccount,
+        Duration.ofMinutes(10),
+        2);
+  }
+
+  /** Returns an authenticator of a node whose cluster has no accounts. */
+  public static Authenticator authenticator(
+      AccessConfig config, FileWatcher watcher, LongSupplier nanoTime) throws IOException {
+    return new Authenticator(
+        config,
+        watcher,
+        ClusterAccounts.none(),
+        PluginLogins.NONE,
+        _ -> Optional.empty(),
+        InstantSource.system(),
+        nanoTime);
+  }
+
+  /** Adds an account with the command {@code mailraft account add}. */
+  public static void addByCommand(Path file, String name, String password, String... more) {
+    int status =
+        user(
+            password + "\n",
+            new PrintStream(PrintStream.nullOutputStream(), true, StandardCharsets.UTF_8),
+            concat(List.of("add", "-f", file.toString(), name), more));
+    if (status != 0) {
+      throw new IllegalStateException("mailraft account add failed: status " + status);
+    }
+  }
+
+  /** Adds an account with the cheapest hash, because tests check many passwords. */
+  public static void add(Path file, String name, String password) throws IOException {
+    add(file, new Account(name, false), password);
+  }
+
+  /** Adds an account with the right {@code trustRouting}, and with the cheapest hash. */
+  public static void addTrusted(Path file, String name, String password) throws IOException {
+    add(file, new Account(name, true), password);
+  }
+
+  private static void add(Path file, Account account, String password) throws IOException {
+    String hash =
+        OpenBSDBCrypt.generate(
+            password.toCharArray(), new byte[PasswordHash.SALT_BYTES], BCRYPT_COST_MIN);
+    new UsersFileEditor(file).put(account.name(), UserEntry.format(account, hash));
+  }
+
+  static int user(String input, PrintStream out, List<String> args) {
+    return UsersFileCommand.run(
+        args,
+        new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
+        out,
+        out,
+        Optional.empty());
+  }
+
+  private static List<String> concat(List<String> first, String... more) {
+    return java.util.stream.Stream.concat(first.stream(), java.util.Arrays.stream(more)).toList();
+  }
+
+  /** Creates a certificate for 127.0.0.1. */
+  public static PeerCertificate certificate(Path directory) throws IOException {
+    return PeerCertificate.make(directory, List.of("127.0.0.1"));
+  }
+
+  /** Returns the certificate files for a listener. */
+  public static ListenerCertificate pem(PeerCertificate certificate) {
+    return new ListenerCertificate(certificate.certificate(), certificate.key());
+  }
+}

@@ -1,0 +1,31 @@
+package io.mailraft.security.auth;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.config.hook.HookConfig;
+import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.testkit.TestAuthority;
+import io.mailraft.testkit.WebhookReceiver;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+final class HookClientTest {
+  @Test
+  void i13_certificates_with_very_many_paths_are_refused() throws Exception {
+    TestAuthority.Server server =
+        TestAuthority.create("unknown").issueThrough(2, 3, 0, "localhost");
+    try (WebhookReceiver hostile = new WebhookReceiver(server.context())) {
+      URI url = URI.create("https://127.0.0.1:" + hostile.url("/").getPort() + "/");
+      HookConfig config = new HookConfig(url, Duration.ofSeconds(60), SecretHeaders.NONE);
+      try (HookClient client = new HookClient("hook", config, _ -> Optional.empty())) {
+        assertThatThrownBy(() -> client.call(HttpRequest.newBuilder(url).build()).join())
+            .hasMessageContaining("more than 2 certificates for one subject");
+      }
+    }
+  }
+}

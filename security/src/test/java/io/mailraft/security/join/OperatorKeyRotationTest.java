@@ -1,0 +1,94 @@
+package io.mailraft.security.join;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.queue.LoneQueue;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
+import io.mailraft.security.secrets.SecretStore;
+import io.mailraft.security.secrets.SecretsKey;
+import io.mailraft.security.secrets.SecretsKeyAgreement;
+import io.mailraft.testkit.cluster.Await;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rotation in a cluster with {@code node.secretsKeyFile}, which only the operator changes. */
+@Tag("slow")
+class OperatorKeyRotationTest {
+  private static final String NEW_KEY = "0123456789abcdef".repeat(4) + "\n";
+  private static final int SECRETS = 20;
+
+  @Test
+  void secrets_keep_their_values_and_get_the_key_of_the_operator(@TempDir Path directory)
+      throws Exception {
+    Path data = Files.createDirectory(directory.resolve("data"));
+    Path file = directory.resolve("secrets.key");
+    InstantSource clock = InstantSource.system();
+    Queue queue = LoneQueue.start(data);
+    SecretsKey key = SecretsKey.open(file);
+    SecretsKeyAgreement agreement =
+        new SecretsKeyAgreement("n1", key, true, queue::entries, () -> List.of("n1"));
+    ClusterAuthority authority = new ClusterAuthority(key, agreement, queue::entries, clock);
+    JoinTokens tokens = new JoinTokens(queue::entries, queue.members()::member, clock);
+    try (CertificateRenewal renewal =
+        new CertificateRenewal(
+            "n1",
+            PeerCertificateFiles.issued(data),
+            authority,
+            file,
+            queue.address(),
+            queue::address,
+            clock)) {
+      Await.until(
+          Duration.ofSeconds(60), "secrets can be stored", () -> agreement.problem().isEmpty());
+      SecretStore secrets = new SecretStore(key, agreement, queue::entries);
+      byte[] large = "x".repeat(SecretStore.BYTES_MAX).getBytes(UTF_8);
+      for (int number = 0; number < SECRETS; number++) {
+        secrets.set("secret-" + number, large);
+      }
+      byte[] token = tokens.create(Duration.ofHours(1)).toByteArray();
+      RotationOrders orders = new RotationOrders(data, queue, key, agreement);
+      assertThatThrownBy(orders::begin)
+          .hasMessageContainingAll(file + " on n1", "as the first line");
+      String old = Files.readString(file);
+      PrivateFiles.replace(file, NEW_KEY);
+      assertThatThrownBy(orders::begin).hasMessageContaining("lacks the key " + key.fingerprint());
+
+      PrivateFiles.replace(file, NEW_KEY + old);
+      String id = orders.begin().getId();
+      assertThat(orders.notice().orElseThrow()).contains("step 1 of 4", "waiting for n1");
+      for (int step = 1; step <= 4; step++) {
+        assertThat(orders.begin().getId()).isEqualTo(id);
+        assertThatThrownBy(() -> tokens.check(token)).hasMessageContaining("are being replaced");
+        // New objects for each step, as after a restart.
+        new RotationMember("n1", data, queue, key, agreement, renewal).review();
+        new RotationLeader("test", queue, key, authority, tokens).review();
+      }
+      assertThat(orders.progress().orElseThrow().getComplete()).isTrue();
+      assertThat(orders.notice()).isEmpty();
+      assertThat(file).hasContent(NEW_KEY + old);
+      assertThatThrownBy(() -> tokens.check(token))
+          .isInstanceOf(RefusedException.class)
+          .hasMessageContaining("unknown");
+      assertThatThrownBy(orders::begin).hasMessageContaining("as the first line");
+
+      PrivateFiles.replace(file, NEW_KEY);
+      key.reload();
+      for (int number = 0; number < SECRETS; number++) {
+        assertThat(secrets.get("secret-" + number)).contains(large);
+      }
+    } finally {
+      queue.close();
+    }
+  }
+}

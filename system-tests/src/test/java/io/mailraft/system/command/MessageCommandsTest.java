@@ -1,0 +1,142 @@
+package io.mailraft.system.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
+import io.mailraft.system.cluster.RecordingSink;
+import io.mailraft.system.cluster.ZoneRun;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.torture.faults.CleanupStack;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Commands for the queue and for many deliveries, on one node whose receiver refuses mail. */
+@Tag("slow")
+class MessageCommandsTest {
+  private static final String HOUR = "delivery: { helo: \"${node}.example\", retry: [1h] }\n";
+  private static final SinkScript REFUSING =
+      SinkScript.at(SessionStage.RCPT, SinkAction.reply("452 4.2.2 Over quota"));
+  private static final CleanupStack cleanupStack = new CleanupStack();
+  private static RecordingSink stuck;
+  private static ZoneRun run;
+
+  @BeforeAll
+  static void start() throws Exception {
+    stuck = RecordingSink.start(REFUSING);
+    cleanupStack.push(stuck::close);
+    run =
+        ZoneRun.start(
+            1,
+            """
+            zones:
+              default: { host: 127.0.0.1, port: ${port} }
+              stuck: { host: 127.0.0.1, port: %d }
+            """
+                .formatted(stuck.port()),
+            HOUR,
+            "");
+    cleanupStack.push(run::close);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    cleanupStack.close();
+  }
+
+  private static CommandResult command(String... arguments) {
+    return run.command(arguments);
+  }
+
+  /** Runs an order with a reason and without a question. */
+  private static String order(String... arguments) {
+    List<String> all = new ArrayList<>(List.of(arguments));
+    all.addFirst("message");
+    all.addAll(List.of("--reason", "a test", "--author", "ann", "--yes"));
+    CommandResult result = command(all.toArray(String[]::new));
+    assertThat(result.status()).as(result.text()).isZero();
+    return result.text();
+  }
+
+  /** Submits deliveries that the receiver defers for an hour. Returns the id of the message. */
+  private static String defer(String domain, int deliveries) throws Exception {
+    stuck.script(REFUSING);
+    run.queue(domain, deliveries, "X-Sending-Zone: stuck");
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "deferral",
+        () ->
+            command("message", "list", "--domain", domain, "--state", "deferred")
+                    .text()
+                    .lines()
+                    .filter(line -> line.contains("452 4.2.2 Over quota"))
+                    .count()
+                == deliveries);
+    return run.lastId;
+  }
+
+  @Test
+  void the_queue_is_shown_by_domain_and_by_site() throws Exception {
+    defer("shown.example", 7);
+    assertThat(command("queue", "--state", "deferred").text())
+        .containsPattern("shown\\.example +7 .* mailbox_full: 452 4\\.2\\.2 Over quota");
+    assertThat(command("queue", "--by", "site", "--domain", "shown.example").text())
+        .containsPattern("127\\.0\\.0\\.1 +7 +7 +0 ");
+    assertThat(command("queue", "--domain", "unknown.example").status()).isEqualTo(1);
+    assertThat(command("queue", "--state", "sent").status()).isEqualTo(2);
+  }
+
+  @Test
+  void several_deliveries_change_only_after_a_confirmation() throws Exception {
+    defer("asked.example", 4);
+    CommandResult unconfirmed =
+        command("message", "cancel", "--domain", "asked.example", "--reason", "a test");
+    assertThat(unconfirmed.status()).as(unconfirmed.text()).isEqualTo(2);
+    assertThat(unconfirmed.text()).contains("4 deliveries match", "add --yes");
+    CommandResult dry = command("message", "cancel", "--domain", "asked.example", "--dry-run");
+    assertThat(dry.status()).as(dry.text()).isZero();
+    assertThat(dry.text()).contains("4 deliveries match", "stuck (4)", "asked.example (4)");
+    assertThat(command("message", "cancel", "--yes", "--reason", "a test").text())
+        .contains("selection: at least one condition is required to cancel mail");
+    assertThat(command("message", "cancel", "--domain", "asked.example", "--yes").text())
+        .contains("Missing required option: '--reason=TEXT'");
+    assertThat(order("cancel", "--domain", "asked.example")).contains("4 deliveries changed");
+    assertThat(command("message", "orders").text()).containsPattern("cancel +done +4 +4 +ann");
+  }
+
+  @Test
+  void deferred_mail_is_retried_moved_and_bounced() throws Exception {
+    defer("retried.example", 5);
+    stuck.script(SinkScript.OBEDIENT);
+    assertThat(order("retry", "--domain", "retried.example")).contains("5 deliveries changed");
+    Await.until(ClusterRun.TIMEOUT, "arrival", () -> stuck.arrived("retried.example") == 5);
+
+    defer("moved.example", 5);
+    assertThat(order("move", "--domain", "moved.example", "--to", "default"))
+        .contains("5 deliveries changed");
+    Await.until(ClusterRun.TIMEOUT, "arrival", () -> run.arrived("moved.example") == 5);
+
+    String id = defer("bounced.example", 2);
+    assertThat(order("bounce", id, "--text", "This domain has closed."))
+        .contains("2 deliveries changed");
+    assertThat(command("message", "show", id).text())
+        .containsPattern("r1@bounced\\.example +stuck +bounced +1 +554 5\\.7\\.1 This domain")
+        .contains("bounced by ann: a test");
+  }
+
+  @Test
+  void deferred_mail_of_a_resumed_site_is_retried_soon() throws Exception {
+    defer("resumed.example", 3);
+    assertThat(command("suspend", "--site", "127.0.0.1", "--reason", "repair").status()).isZero();
+    stuck.script(SinkScript.OBEDIENT);
+    assertThat(command("resume", "--site", "127.0.0.1", "--reason", "repaired").status()).isZero();
+    Await.until(ClusterRun.TIMEOUT, "arrival", () -> stuck.arrived("resumed.example") == 3);
+  }
+}

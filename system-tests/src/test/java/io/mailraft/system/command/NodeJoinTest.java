@@ -1,0 +1,186 @@
+package io.mailraft.system.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.ops.Main;
+import io.mailraft.testkit.FreePorts;
+import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeLauncher;
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.Help.Ansi;
+
+/** A second machine joins a cluster that began as one node on loopback without certificates. */
+@Tag("slow")
+class NodeJoinTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Path SCRIPT = Path.of(System.getProperty("mailraft.root"), "mailraft");
+
+  @TempDir private Path directory = Path.of("");
+  private final List<Process> processes = new ArrayList<>();
+  private List<Integer> ports = List.of();
+  private SmtpSink sink;
+
+  @BeforeEach
+  void start() throws Exception {
+    ports = FreePorts.free(9);
+    sink = SmtpSink.start(SmtpSink.Options.of(received -> {}));
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    processes.forEach(Process::destroy);
+    for (Process process : processes) {
+      if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        process.destroyForcibly();
+      }
+    }
+    sink.close();
+  }
+
+  /** Writes the settings of a node, with three ports for clients. */
+  private void settings(String node, int firstPort, String more) throws IOException {
+    Files.createDirectories(directory.resolve(node));
+    Files.writeString(
+        directory.resolve(node + "/mailraft.yaml"),
+        """
+        smtp: { listen: "127.0.0.1:%d" }
+        http: { listen: "127.0.0.1:%d" }
+        admin: { listen: "127.0.0.1:%d" }
+        zones: { default: { host: 127.0.0.1, port: %d } }
+        %s
+        """
+            .formatted(
+                ports.get(firstPort),
+                ports.get(firstPort + 1),
+                ports.get(firstPort + 2),
+                sink.port(),
+                more));
+  }
+
+  private Process script(String node, String... args) throws IOException {
+    List<String> command = new ArrayList<>(List.of(SCRIPT.toString()));
+    command.addAll(List.of(args));
+    command.addAll(List.of("-d", directory.resolve(node).toString()));
+    File log = directory.resolve(node + ".log").toFile();
+    Process process =
+        NodeLauncher.script()
+            .launch(directory.resolve(node), List.of())
+            .command(command)
+            .redirectErrorStream(true)
+            .redirectOutput(log)
+            .redirectInput(new File("/dev/null"))
+            .start();
+    processes.add(process);
+    return process;
+  }
+
+  private String log(String node) {
+    try {
+      return Files.readString(directory.resolve(node + ".log"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Process startNode(String node) throws Exception {
+    Process process = script(node, "start");
+    Await.until(TIMEOUT, node + " is ready", () -> log(node).contains(" ready: "));
+    return process;
+  }
+
+  /** Runs {@code node join}, and returns its output. */
+  private String join(String token, int exitStatus) throws Exception {
+    Path file = Files.writeString(directory.resolve("token"), token + "\n");
+    Process process =
+        script(
+            "n2",
+            "node",
+            "join",
+            "--token-file",
+            file.toString(),
+            "--address",
+            "127.0.0.1:" + ports.get(8));
+    assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(process.exitValue()).as(log("n2")).isEqualTo(exitStatus);
+    return log("n2");
+  }
+
+  private String command(String node, StringWriter notes, String... args) {
+    StringWriter out = new StringWriter();
+    List<String> all = new ArrayList<>(List.of(args));
+    all.addAll(List.of("-d", directory.resolve(node).toString(), "--timeout", "60"));
+    Main.run(
+        new PrintWriter(out, true),
+        new PrintWriter(notes, true),
+        Ansi.OFF,
+        all.toArray(String[]::new));
+    return out.toString().strip();
+  }
+
+  @Test
+  void a_machine_joins_with_a_token_and_delivers_mail() throws Exception {
+    settings("n1", 0, "cluster: { peers: { n1: \"127.0.0.1:%d\" } }".formatted(ports.get(6)));
+    Process first = startNode("n1");
+    StringWriter notes = new StringWriter();
+    assertThat(command("n1", notes, "node", "token")).isEmpty();
+    assertThat(notes.toString()).contains("other machines cannot reach n1 at 127.0.0.1:");
+    String token = command("n1", notes, "node", "token", "--address", "127.0.0.1:" + ports.get(7));
+    assertThat(notes.toString()).contains("First restart n1");
+
+    settings("n2", 3, "");
+    first.destroy();
+    assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    var _ = startNode("n1");
+
+    Process visible = script("n2", "node", "join", token);
+    assertThat(visible.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(visible.exitValue()).isEqualTo(2);
+    assertThat(log("n2")).contains("must not be an argument").doesNotContain(token);
+
+    assertThat(join(token, 0)).contains("this machine is node n2 of cluster mailraft, with n1");
+    assertThat(join(token, 74)).contains("this machine is already node n2 of cluster mailraft");
+    Process second = startNode("n2");
+
+    HttpRequest message =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + ports.get(4) + "/v1/messages"))
+            .header("Content-Type", "application/json")
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    "{\"from\": \"a@example.com\", \"to\": \"b@example.net\", \"text\": \"x\"}"))
+            .build();
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      assertThat(client.send(message, BodyHandlers.ofString()).statusCode()).isEqualTo(202);
+    }
+    Await.until(TIMEOUT, "the sink has the message", () -> sink.messages() == 1);
+    assertThat(command("n1", notes, "audit")).contains("join node").doesNotContain(token);
+
+    // A disk that is not mounted: the node must not start a new cluster.
+    second.destroy();
+    assertThat(second.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    Files.move(directory.resolve("n2/data"), directory.resolve("n2/unmounted"));
+    Process refused = script("n2", "start");
+    assertThat(refused.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(refused.exitValue()).as(log("n2")).isEqualTo(78);
+    assertThat(log("n2")).contains("joined a cluster as node n2", "node join --replace n2");
+  }
+}

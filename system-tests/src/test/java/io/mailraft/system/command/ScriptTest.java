@@ -1,0 +1,300 @@
+package io.mailraft.system.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.ops.Main;
+import java.io.BufferedReader;
+import java.io.File;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** The script {@code mailraft}. */
+@Order(3) // Needs no node, so it runs while the ahead-of-time cache for nodes is created.
+class ScriptTest {
+  private static final Path SCRIPT = Path.of(System.getProperty("mailraft.root"), "mailraft");
+
+  private static final Pattern MAX_HEAP = Pattern.compile("MaxHeapSize += ([0-9]+) ");
+
+  @TempDir private Path directory;
+
+  private record CommandResult(int code, String out, String err) {}
+
+  private CommandResult run(Map<String, String> environment, String... command) throws Exception {
+    Path out = directory.resolve("out");
+    Path err = directory.resolve("err");
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile())
+            .redirectInput(new File("/dev/null"))
+            .directory(directory.toFile());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put("MAILRAFT_CLASSPATH", System.getProperty("java.class.path"));
+    builder.environment().putAll(environment);
+    int code = builder.start().waitFor();
+    return new CommandResult(
+        code,
+        Files.readString(out, StandardCharsets.UTF_8),
+        Files.readString(err, StandardCharsets.UTF_8));
+  }
+
+  private CommandResult script(Map<String, String> environment, String... args) throws Exception {
+    List<String> command = new ArrayList<>(List.of(SCRIPT.toString()));
+    command.addAll(List.of(args));
+    return run(environment, command.toArray(String[]::new));
+  }
+
+  @Test
+  void the_scripts_have_valid_syntax() throws Exception {
+    assertThat(run(Map.of(), "bash", "-n", SCRIPT.toString()))
+        .isEqualTo(new CommandResult(0, "", ""));
+    Path ci = SCRIPT.resolveSibling(".ci").resolve("run");
+    assertThat(run(Map.of(), "bash", "-n", ci.toString())).isEqualTo(new CommandResult(0, "", ""));
+  }
+
+  @Test
+  void help_lists_all_commands_and_needs_no_java() throws Exception {
+    CommandResult result = script(Map.of("JAVA_HOME", "/nonexistent"), "--help");
+    assertThat(result.code()).isZero();
+    assertThat(result.out()).contains("  start ");
+    for (Class<?> command : Main.class.getAnnotation(CommandLine.Command.class).subcommands()) {
+      assertThat(result.out())
+          .contains("  " + command.getAnnotation(CommandLine.Command.class).name() + " ");
+    }
+  }
+
+  @Test
+  void without_arguments_it_prints_the_usage_and_exits_with_2() throws Exception {
+    CommandResult result = script(Map.of());
+    assertThat(result.code()).isEqualTo(2);
+    assertThat(result.out()).isEmpty();
+    assertThat(result.err()).startsWith("Usage: mailraft");
+  }
+
+  @Test
+  void arguments_and_the_exit_status_are_passed_on_if_the_path_has_blanks() throws Exception {
+    Path link = Files.createDirectory(directory.resolve("a b")).resolve("mail raft");
+    Files.createSymbolicLink(link, SCRIPT);
+    CommandResult version = run(Map.of(), link.toString(), "--version");
+    assertThat(version.code()).as(version.err()).isZero();
+    assertThat(version.out()).startsWith("mailraft ");
+    assertThat(run(Map.of(), link.toString(), "status", "--server", "a b:x").err())
+        .contains("'a b:x' is not HOST:PORT");
+  }
+
+  @Test
+  void java_options_are_used_and_can_select_another_collector() throws Exception {
+    CommandResult result =
+        script(
+            Map.of("MAILRAFT_JAVA_OPTS", "-XX:+UseParallelGC -Xmx64m -XX:+PrintFlagsFinal"),
+            "--version");
+    assertThat(result.code()).as(result.err()).isZero();
+    assertThat(result.out())
+        .containsPattern("MaxHeapSize += 67108864 ")
+        .containsPattern("UseParallelGC += true")
+        .containsPattern("UseSerialGC += false")
+        .containsPattern("ExitOnOutOfMemoryError += true");
+  }
+
+  @Test
+  void a_link_of_the_node_user_does_not_make_root_create_a_directory_elsewhere() throws Exception {
+    Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    Path target = Files.createDirectory(directory.resolve("target"));
+    Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Path home = Files.createDirectory(directory.resolve("home"));
+    Files.createSymbolicLink(home.resolve("link"), target);
+    Files.setOwner(
+        home, home.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+    Path settings =
+        Files.writeString(
+            directory.resolve("mailraft.yaml"),
+            "node: { user: nobody, dataDir: " + home.resolve("link/data") + " }");
+    // The settings for logs of tests would add lines to the output that the script reads.
+    String classes =
+        Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
+            .filter(entry -> !entry.endsWith("test-classes"))
+            .collect(Collectors.joining(File.pathSeparator));
+    CommandResult result =
+        script(Map.of("MAILRAFT_CLASSPATH", classes), "start", "-c", settings.toString());
+    assertThat(result.err()).contains("cannot create " + home.resolve("link/data"));
+    assertThat(result.code()).isEqualTo(74);
+    assertThat(target).isEmptyDirectory();
+  }
+
+  @Test
+  void the_error_for_a_missing_build_says_that_building_is_disabled() throws Exception {
+    Path copy = Files.createDirectory(directory.resolve("copy of it")).resolve("mailraft");
+    Files.copy(SCRIPT, copy, StandardCopyOption.COPY_ATTRIBUTES);
+    CommandResult result =
+        run(Map.of("MAILRAFT_CLASSPATH", "", "MAILRAFT_BUILD", "no"), copy.toString(), "status");
+    assertThat(result.code()).isEqualTo(70);
+    assertThat(result.err()).contains("there is no build below");
+  }
+
+  @Test
+  void a_failed_build_prints_its_log() throws Exception {
+    Project project = new Project();
+    project.program(project.maven, "#!/bin/sh\necho it is broken\nexit 1\n");
+    CommandResult result = run(project.environment(""), project.script.toString(), "status");
+    assertThat(result.code()).isEqualTo(70);
+    assertThat(result.err()).contains("it is broken").contains("the build failed");
+    assertThat(result.out()).isEmpty();
+  }
+
+  /**
+   * Project whose source is always newer than its build, with scripts instead of Maven and the JDK.
+   */
+  private final class Project {
+    /** Prints the class path and exits at the end of its input. */
+    private static final String JAVA =
+        """
+        #!/bin/sh
+        case "$*" in *Training*) exit 0 ;; esac
+        while [ "$1" != -cp ]; do shift; done
+        echo "$2"
+        cat
+        """;
+
+    private final Path root = Files.createDirectories(directory.resolve("some project"));
+    private final Path script = root.resolve("mailraft");
+    private final Path maven = root.resolve("bin/mvn");
+
+    Project() throws Exception {
+      Files.copy(SCRIPT, script, StandardCopyOption.COPY_ATTRIBUTES);
+      Files.createDirectories(root.resolve("ops/src/main"));
+      Files.writeString(root.resolve("ops/pom.xml"), "");
+      Path source = Files.writeString(root.resolve("pom.xml"), "");
+      Files.setLastModifiedTime(source, FileTime.from(Instant.parse("2100-01-01T00:00:00Z")));
+      Files.createDirectories(maven.getParent());
+      Files.createDirectories(root.resolve("jdk/bin"));
+      Files.writeString(root.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
+      program(root.resolve("jdk/bin/java"), JAVA);
+      String lib = "ops/target/mailraft/lib";
+      program(maven, "#!/bin/sh\nmkdir -p " + lib + " && echo > " + lib + "/mailraft.jar\n");
+    }
+
+    void program(Path file, String text) throws Exception {
+      Files.writeString(file, text);
+      assertThat(file.toFile().setExecutable(true)).isTrue();
+    }
+
+    Map<String, String> environment(String build) {
+      String path = maven.getParent() + ":" + System.getenv("PATH");
+      return Map.of(
+          "MAILRAFT_CLASSPATH",
+          "",
+          "MAILRAFT_BUILD",
+          build,
+          "JAVA_HOME",
+          root.resolve("jdk").toString(),
+          "PATH",
+          path);
+    }
+
+    /** Runs the script until it exits, and returns the jar on its class path. */
+    Path ran(String build) throws Exception {
+      CommandResult result = run(environment(build), script.toString(), "status");
+      assertThat(result.code()).as(result.err()).isZero();
+      return Path.of(result.out().strip());
+    }
+  }
+
+  @Test
+  void a_build_keeps_the_jars_of_running_processes() throws Exception {
+    Project project = new Project();
+    ProcessBuilder builder = new ProcessBuilder(project.script.toString(), "start");
+    builder.environment().putAll(project.environment(""));
+    Process running = builder.redirectError(directory.resolve("of node").toFile()).start();
+    Path first;
+    try (BufferedReader out = running.inputReader()) {
+      first = Path.of(out.readLine());
+      assertThat(first).exists();
+      Path second = project.ran("");
+      assertThat(second).exists().isNotEqualTo(first);
+      assertThat(first).exists();
+      assertThat(project.ran("no")).isEqualTo(second);
+      running.getOutputStream().close();
+      assertThat(running.waitFor()).isZero();
+      assertThat(project.ran("")).exists().isNotEqualTo(second);
+      assertThat(first).doesNotExist();
+      assertThat(second).doesNotExist();
+    } finally {
+      running.destroyForcibly();
+    }
+  }
+
+  @Test
+  void an_installed_copy_runs_the_jars_beside_it_and_never_builds() throws Exception {
+    Project project = new Project();
+    Files.delete(project.root.resolve("pom.xml"));
+    Path jar = Files.createDirectory(project.root.resolve("lib")).resolve("mailraft.jar");
+    Files.writeString(jar, "");
+    project.program(project.maven, "#!/bin/sh\nexit 1\n");
+    assertThat(project.ran("")).isEqualTo(jar);
+    assertThat(project.root.resolve("ops/target")).doesNotExist();
+  }
+
+  @Test
+  void a_node_has_at_most_512_mib_of_heap_unless_the_operator_sets_it() throws Exception {
+    String print = "-XX:+PrintFlagsFinal";
+    CommandResult result = script(Map.of("MAILRAFT_JAVA_OPTS", print), "start", "--help");
+    assertThat(result.code()).as(result.err()).isZero();
+    Matcher heap = MAX_HEAP.matcher(result.out());
+    assertThat(heap.find()).isTrue();
+    assertThat(Long.parseLong(heap.group(1))).isBetween(32L << 20, 512L << 20);
+    assertThat(script(Map.of("MAILRAFT_JAVA_OPTS", print + " -Xmx600m"), "start", "--help").out())
+        .containsPattern("MaxHeapSize += 629145600 ");
+  }
+
+  @Test
+  void relative_files_of_an_account_command_are_below_the_directory_of_the_node() throws Exception {
+    Path node = Files.createDirectory(directory.resolve("node"));
+    Files.createFile(node.resolve("mx.crt"));
+    Files.createFile(node.resolve("mx.key"));
+    Files.writeString(
+        node.resolve("mailraft.yaml"),
+        """
+        access: { usersFile: users }
+        smtp: { tls: { certificate: mx.crt, key: mx.key } }
+        """);
+    CommandResult added =
+        script(Map.of(), "account", "add", "-d", node.toString(), "--generate", "shop");
+    assertThat(added.code()).as(added.err()).isZero();
+    assertThat(added.err()).isEqualTo("added shop in " + node.resolve("users") + "\n");
+    assertThat(node.resolve("users")).isNotEmptyFile();
+  }
+
+  @Test
+  void a_directory_without_settings_is_refused_with_the_remedy() throws Exception {
+    CommandResult result = script(Map.of(), "start", "-d", directory.toString());
+    assertThat(result.code()).isEqualTo(78);
+    assertThat(result.err()).contains("create it with \"mailraft init " + directory + "\"");
+  }
+
+  @Test
+  void a_failed_build_keeps_the_previous_build() throws Exception {
+    Project project = new Project();
+    Path first = project.ran("");
+    project.program(project.maven, "#!/bin/sh\nexit 1\n");
+    CommandResult result = run(project.environment(""), project.script.toString(), "status");
+    assertThat(result.err()).contains("the build failed");
+    assertThat(project.ran("no")).isEqualTo(first).exists();
+  }
+}

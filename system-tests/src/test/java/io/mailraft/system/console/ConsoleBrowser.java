@@ -1,0 +1,207 @@
+package io.mailraft.system.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.BrowserContext;
+import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
+import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
+import io.mailraft.ops.Main;
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.testkit.cluster.NodeProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import picocli.CommandLine.Help.Ansi;
+
+/**
+ * Chromium with the web console of a node. The tests are skipped on machines without Chromium or
+ * Node.js, which drives it.
+ */
+final class ConsoleBrowser implements AutoCloseable {
+  private static final List<String> OPTIONS =
+      List.of("--disable-gpu", "--disable-background-networking", "--disable-component-update");
+
+  private final Playwright playwright;
+  private final Browser browser;
+  private final BrowserContext context;
+  private final String address;
+  private final Page page;
+
+  /** Errors of scripts, violations of the Content-Security-Policy, and dialogs. */
+  private final List<String> problems = new CopyOnWriteArrayList<>();
+
+  private ConsoleBrowser(NodeProcess node, Path chromium, Path nodeJs) {
+    this.address = "http://127.0.0.1:" + node.http().getPort() + "/";
+    this.playwright =
+        Playwright.create(
+            new Playwright.CreateOptions()
+                .setEnv(
+                    Map.of(
+                        "PLAYWRIGHT_NODEJS_PATH",
+                        nodeJs.toString(),
+                        "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD",
+                        "1")));
+    this.browser =
+        playwright
+            .chromium()
+            .launch(new BrowserType.LaunchOptions().setExecutablePath(chromium).setArgs(OPTIONS));
+    this.context = browser.newContext(new Browser.NewContextOptions().setViewportSize(1300, 900));
+    this.page = context.newPage();
+    page.setDefaultTimeout((double) ClusterRun.TIMEOUT.toMillis());
+    PlaywrightAssertions.setDefaultAssertionTimeout((double) ClusterRun.TIMEOUT.toMillis());
+    page.onPageError(problems::add);
+    page.onDialog(
+        dialog -> {
+          problems.add("dialog: " + dialog.message());
+          dialog.dismiss();
+        });
+    page.onConsoleMessage(
+        message -> {
+          // The browser also reports each answer with an error status.
+          if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {
+            problems.add(message.text());
+          }
+        });
+  }
+
+  /** Opens the console without signing in. */
+  static ConsoleBrowser open(NodeProcess node) {
+    Optional<Path> chromium =
+        Optional.ofNullable(System.getenv("MAILRAFT_CHROMIUM"))
+            .map(Path::of)
+            .or(() -> program("chromium"))
+            .or(() -> program("google-chrome"));
+    Optional<Path> nodeJs = program("node");
+    assumeTrue(chromium.isPresent() && nodeJs.isPresent(), "chromium and node are not installed");
+    ConsoleBrowser console = new ConsoleBrowser(node, chromium.get(), nodeJs.get());
+    console.page.navigate(console.address);
+    return console;
+  }
+
+  private static Optional<Path> program(String name) {
+    return Stream.of(System.getenv("PATH").split(":", -1))
+        .map(directory -> Path.of(directory, name))
+        .filter(Files::isExecutable)
+        .findFirst();
+  }
+
+  Page page() {
+    return page;
+  }
+
+  /** Creates a link that signs in an operator with all roles. */
+  static String loginLink(NodeProcess node) {
+    StringWriter text = new StringWriter();
+    PrintWriter out = new PrintWriter(text, true);
+    List<String> command = new ArrayList<>(List.of("account", "login"));
+    command.addAll(node.serverOptions());
+    assertThat(Main.run(out, out, Ansi.OFF, command.toArray(String[]::new)))
+        .as(text.toString())
+        .isZero();
+    return text.toString()
+        .lines()
+        .filter(line -> line.contains("#login="))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Signs in with a link, by pasting it. */
+  void signIn(String link) {
+    page.getByLabel("Or paste the link").fill(link);
+    button("Sign in").first().click();
+    awaitMenu();
+  }
+
+  private void awaitMenu() {
+    page.getByRole(AriaRole.NAVIGATION, new Page.GetByRoleOptions().setName("Pages")).waitFor();
+  }
+
+  void signIn(String account, String password) {
+    page.getByLabel("Or use an account").fill(account);
+    page.getByLabel("Password").fill(password);
+    button("Sign in").last().click();
+    awaitMenu();
+  }
+
+  /**
+   * Opens a page and waits for its content.
+   *
+   * @param path part of the address after {@code #/}
+   */
+  void show(String path) {
+    page.navigate(address + "#/" + path);
+    page.locator("main h1").first().waitFor();
+    PlaywrightAssertions.assertThat(page.getByText("Loading…")).hasCount(0);
+  }
+
+  Locator button(String name) {
+    return page.getByRole(
+        AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
+  }
+
+  void setTheme(ColorScheme theme) {
+    page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(theme));
+  }
+
+  /**
+   * Returns the violations that axe-core finds in the shown page.
+   *
+   * @param rule the only rule to check; empty: all rules
+   */
+  @SuppressWarnings("unchecked") // The script returns a list of strings.
+  List<String> accessibilityProblems(String rule) throws IOException {
+    if (Objects.equals(page.evaluate("typeof axe"), "undefined")) {
+      try (InputStream axe = ConsoleBrowser.class.getResourceAsStream("/axe.min.js")) {
+        page.evaluate(
+            new String(Objects.requireNonNull(axe).readAllBytes(), StandardCharsets.UTF_8));
+      }
+    }
+    Object violations =
+        page.evaluate(
+            """
+            async (rule) => {
+              const rules = rule ? { runOnly: [rule] } : {};
+              const { violations } = await axe.run(document, { resultTypes: ["violations"], ...rules });
+              return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
+            }
+            """,
+            rule);
+    return (List<String>) Objects.requireNonNull(violations);
+  }
+
+  /** Saves a picture below {@code target} if MAILRAFT_PICTURES is set, for a look at the design. */
+  void savePicture(String name) {
+    if (System.getenv("MAILRAFT_PICTURES") == null) {
+      return;
+    }
+    page.screenshot(
+        new Page.ScreenshotOptions().setPath(Path.of("target", "console", name + ".png")));
+  }
+
+  void assertNoProblems() {
+    assertThat(problems).isEmpty();
+  }
+
+  @Override
+  public void close() {
+    playwright.close();
+  }
+}

@@ -1,0 +1,89 @@
+package io.mailraft.system.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.RecordingSink;
+import io.mailraft.system.cluster.ZoneRun;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.torture.faults.CleanupStack;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** An operator solves an incident with the web console of a cluster of three nodes. */
+@Tag("long")
+class ConsoleIncidentTest {
+  private static final String DOMAIN = "provider.example";
+  private static final int DELIVERIES = 40;
+
+  private final CleanupStack cleanupStack = new CleanupStack();
+
+  @AfterEach
+  void stop() throws Exception {
+    cleanupStack.close();
+  }
+
+  @Test
+  void a_provider_blocks_an_address_and_its_mail_leaves_from_another_one() throws Exception {
+    RecordingSink provider = RecordingSink.start(SinkScript.OBEDIENT);
+    cleanupStack.push(provider::close);
+    provider.script(
+        point ->
+            point.stage() == SessionStage.RCPT && provider.name(point).equals("s11.example")
+                ? SinkAction.reply(
+                    "554 5.7.1 Service unavailable; client host blocked using zen.spamhaus.org")
+                : SinkAction.PROCEED);
+    ZoneRun run =
+        ZoneRun.start(
+            3,
+            """
+            zones:
+              bulk: { host: 127.0.0.1, port: %1$d, pool: [ { address: 127.0.0.11, name: s11.example } ] }
+              spare: { host: 127.0.0.1, port: %1$d, pool: [ { address: 127.0.0.12, name: s12.example } ] }
+            """
+                .formatted(provider.port()));
+    cleanupStack.push(run::close);
+    run.queue(DOMAIN, DELIVERIES, "X-Sending-Zone: bulk");
+
+    ConsoleBrowser console = ConsoleBrowser.open(run.cluster.node("n2"));
+    cleanupStack.push(console::close);
+    console.signIn(ConsoleBrowser.loginLink(run.cluster.node("n2")));
+    Page page = console.page();
+    Locator problem =
+        page.locator(".problems li", new Page.LocatorOptions().setHasText("Automatic action"));
+    assertThat(problem).containsText("client host blocked");
+    console.savePicture("incident-overview");
+
+    problem.getByText("Waiting deliveries").click();
+    assertThat(page.locator("tbody tr")).hasCount(DELIVERIES);
+    console.button("Move").click();
+    page.getByLabel("New zone").selectOption("spare");
+    page.getByLabel("Reason").fill("127.0.0.11 is blocked");
+    console.button("Preview").click();
+    console.savePicture("incident-preview");
+    page.getByRole(
+            AriaRole.BUTTON,
+            new Page.GetByRoleOptions().setName("Move " + DELIVERIES + " deliveries"))
+        .click();
+    assertThat(page.locator("dialog")).containsText("done");
+    page.keyboard().press("Escape");
+    Await.until(ClusterRun.TIMEOUT, "all arrived", () -> provider.arrived(DOMAIN) == DELIVERIES);
+
+    console.show("zones/bulk");
+    console.button("Suspend source").click();
+    page.getByLabel("Reason").fill("until the provider removes it");
+    page.keyboard().press("Enter");
+    assertThat(console.button("Resume source")).isVisible();
+    console.show("");
+    assertThat(page.locator(".headline")).containsText("0 deliveries in the queue");
+    console.savePicture("incident-end");
+    console.assertNoProblems();
+  }
+}

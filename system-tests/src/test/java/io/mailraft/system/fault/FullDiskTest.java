@@ -1,0 +1,137 @@
+package io.mailraft.system.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.NodeDisks;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.DeliveryReport;
+import io.mailraft.testkit.cluster.LoadClient;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.testkit.cluster.TestMessage;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Disks that fill up under load: below {@code queue.minFreeBytes}, and completely. */
+@Tag("long")
+class FullDiskTest {
+  private static final int MESSAGES = 3000;
+  private static final long FREE_BYTES = 40L << 20;
+  private static final String SETTINGS =
+      ClusterRun.QUICK_RETRY + "queue: { minFreeBytes: 64MiB, submitTimeout: 5s }\n";
+
+  @TempDir Path directory;
+
+  private ClusterRun start(String name, NodeDisks disks, SinkScript script) throws Exception {
+    return ClusterRun.start(
+        name,
+        3,
+        script,
+        options -> options.withEnvironments(disks.environments()).withSettings(SETTINGS));
+  }
+
+  @Test
+  void submissions_get_452_while_all_disks_are_almost_full_and_delivery_continues()
+      throws Exception {
+    AtomicBoolean rejectsMail = new AtomicBoolean(true);
+    SinkScript script =
+        point ->
+            rejectsMail.get() && point.stage() == SessionStage.RCPT
+                ? SinkAction.reply("451 4.3.2 Not now")
+                : SinkAction.PROCEED;
+    try (NodeDisks disks = NodeDisks.create(directory, 3);
+        ClusterRun run = start("full-disk-all", disks, script)) {
+      List<NodeProcess> nodes = run.cluster.nodes();
+      try (LoadClient load = run.load(60, 51)) {
+        assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+      }
+      for (NodeProcess node : nodes) {
+        disks.of(node).fill(FREE_BYTES);
+      }
+      for (int i = 0; i < nodes.size(); i++) {
+        TestMessage refused = TestMessage.of(52, i, 1000, 1);
+        run.deliveryLedger.planned(refused);
+        assertRefused(run, nodes.get(i), refused);
+      }
+      rejectsMail.set(false);
+      run.deliveryLedger.awaitAllArrived(ClusterRun.TIMEOUT);
+      for (NodeProcess node : nodes) {
+        disks.of(node).free();
+      }
+      run.cluster.awaitDrained(ClusterRun.TIMEOUT);
+      try (LoadClient load = run.load(60, 53)) {
+        assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+      }
+      DeliveryReport report = run.settle();
+      assertThat(report.acceptedMessages()).isEqualTo(120);
+      assertThat(report.duplicates()).isZero();
+      run.assertReplicasEqual();
+    }
+  }
+
+  private static void assertRefused(ClusterRun run, NodeProcess node, TestMessage message)
+      throws Exception {
+    try (SmtpClientSession session = run.session(node)) {
+      assertThat(session.submit(message))
+          .isInstanceOfSatisfying(
+              SmtpClientSession.Submitted.Refused.class,
+              answer -> {
+                assertThat(answer.reply().code()).isEqualTo(452);
+                assertThat(answer.reply().text()).startsWith("4.3.1 ");
+              });
+    }
+  }
+
+  @Test
+  void i2_no_message_is_lost_if_the_disk_of_the_leader_is_full() throws Exception {
+    fillDisk("full-disk-leader", true);
+  }
+
+  @Test
+  void i2_no_message_is_lost_if_the_disk_of_a_follower_is_full() throws Exception {
+    fillDisk("full-disk-follower", false);
+  }
+
+  private void fillDisk(String name, boolean isLeader) throws Exception {
+    try (NodeDisks disks = NodeDisks.create(directory, 3);
+        ClusterRun run = start(name, disks, SinkScript.OBEDIENT)) {
+      NodeProcess target = isLeader ? run.leader() : run.follower();
+      try (LoadClient load = run.load(MESSAGES, 54)) {
+        run.deliveryLedger.awaitAccepted(50, ClusterRun.TIMEOUT);
+        run.deliveryLedger.pathFault(target.id());
+        disks.of(target).fill();
+        System.err.println(
+            target.id()
+                + " has a full disk after "
+                + run.deliveryLedger.acceptedMessages()
+                + " messages");
+        if (isLeader) {
+          Await.until(
+              ClusterRun.TIMEOUT,
+              "the leader rejects mail or has exited",
+              () -> !target.isAlive() || load.lastRefusal().orElse("").contains("452 4.3.1"));
+        } else {
+          run.awaitProgress(100);
+        }
+        run.deliveryLedger.pathFault(target.id());
+        disks.of(target).free();
+        if (!target.isAlive()) {
+          System.err.println(target.id() + " had exited");
+        }
+        run.cluster.startAll(ClusterRun.TIMEOUT);
+        assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+      }
+      run.settle();
+      assertThat(run.deliveryLedger.acceptedMessages()).isEqualTo(MESSAGES);
+      run.assertReplicasEqual();
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.mailraft.system.overload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.HttpCalls;
+import io.mailraft.system.cluster.HttpCalls.Answer;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeProcess;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Submits messages over HTTP that are large compared to the heap of the node. */
+@Tag("slow")
+class LargeHttpTest {
+  private static final int RAW_BYTES = 64 << 20;
+  private static final int ATTACHED_BYTES = 20_000_000;
+
+  @Test
+  void i9_http_messages_of_64_mib_fit_through_a_heap_of_128_mib() throws Exception {
+    AtomicBoolean rejectsMail = new AtomicBoolean(true);
+    Queue<SmtpSink.Received> received = new ConcurrentLinkedQueue<>();
+    SinkScript script =
+        point ->
+            rejectsMail.get() && point.stage() == SessionStage.RCPT
+                ? SinkAction.reply("450 4.2.1 Come back later")
+                : SinkAction.PROCEED;
+    byte[] raw = raw();
+    byte[] file = new byte[ATTACHED_BYTES];
+    new Random(7).nextBytes(file);
+    try (ClusterRun run = ClusterRun.reuse("large-http", 1, script, received::add)) {
+      NodeProcess node = run.cluster.node("n1");
+      try (HttpCalls calls = new HttpCalls(node)) {
+        Answer first = calls.post("/send-raw?to=raw@example.net", HttpCalls.MAIL, raw);
+        assertThat(first.status()).as("%s", first).isEqualTo(200);
+        Answer second = calls.post("/send", HttpCalls.JSON, json(file));
+        assertThat(second.status()).as("%s", second).isEqualTo(200);
+
+        int body = bodyOffset(raw);
+        String fetched = calls.get("/fetch/" + first.text("id") + "?body=yes").body();
+        assertThat(
+                Arrays.equals(
+                    fetched.getBytes(StandardCharsets.US_ASCII),
+                    Arrays.copyOfRange(raw, body, raw.length)))
+            .as("the fetched body equals the submitted one")
+            .isTrue();
+        rejectsMail.set(false);
+        Await.until(ClusterRun.TIMEOUT, "both have arrived", () -> received.size() == 2);
+      }
+      for (SmtpSink.Received arrived : received) {
+        byte[] content = arrived.content();
+        boolean same =
+            arrived.recipients().contains("raw@example.net")
+                ? Arrays.equals(
+                    content, bodyOffset(content), content.length, raw, bodyOffset(raw), raw.length)
+                : Arrays.equals(attachment(content), file);
+        assertThat(same)
+            .as("the delivered content equals the submitted one: %s", arrived.recipients())
+            .isTrue();
+      }
+      assertThat(node.isAlive()).isTrue();
+    }
+  }
+
+  private static byte[] raw() {
+    String header = "From: sender@example.com\r\nSubject: large\r\n\r\n";
+    byte[] line = ("0123456789abcdef".repeat(4) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    byte[] content = new byte[header.length() + RAW_BYTES / line.length * line.length];
+    System.arraycopy(header.getBytes(StandardCharsets.US_ASCII), 0, content, 0, header.length());
+    for (int at = header.length(); at < content.length; at += line.length) {
+      System.arraycopy(line, 0, content, at, line.length);
+    }
+    return content;
+  }
+
+  private static byte[] json(byte[] file) {
+    return ("{\"from\": \"sender@example.com\", \"to\": \"json@example.net\", \"text\": \"see"
+            + " there\", \"attachments\": [{\"filename\": \"large.bin\", \"encoding\":"
+            + " \"base64\", \"content\": \""
+            + Base64.getEncoder().encodeToString(file)
+            + "\"}]}")
+        .getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Returns the offset of the body, which follows the first empty line. */
+  private static int bodyOffset(byte[] content) {
+    int at = 0;
+    while (content[at] != '\r'
+        || content[at + 1] != '\n'
+        || content[at + 2] != '\r'
+        || content[at + 3] != '\n') {
+      at++;
+    }
+    return at + 4;
+  }
+
+  /** Returns the decoded attachment of a message. */
+  private static byte[] attachment(byte[] content) {
+    String text = new String(content, StandardCharsets.US_ASCII);
+    int part = text.indexOf("large.bin");
+    int from = text.indexOf("\r\n\r\n", part) + 4;
+    int to = text.indexOf("\r\n--", from);
+    return Base64.getMimeDecoder().decode(text.substring(from, to));
+  }
+}

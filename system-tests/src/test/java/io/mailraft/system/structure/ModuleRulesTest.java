@@ -1,0 +1,179 @@
+package io.mailraft.system.structure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.EvaluationResult;
+import io.mailraft.system.structure.BacktrackingRule.Exemption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Imports between modules, and cycles between packages and classes. */
+@Tag("slow")
+@Order(1) // Needs no node, so it runs while the ahead-of-time cache for nodes is created.
+@Execution(ExecutionMode.SAME_THREAD)
+final class ModuleRulesTest {
+  private static final String ROOT = "io.mailraft";
+  private static final String SAMPLES = "io.mailraft.system.structure.samples";
+
+  private static final JavaClasses PROGRAM =
+      new ClassFileImporter()
+          .withImportOption(new ImportOption.DoNotIncludeTests())
+          .importPackages(ROOT);
+
+  @Test
+  void the_rules_cover_all_modules() {
+    Set<String> seen =
+        PROGRAM.stream()
+            .map(type -> type.getPackageName().split("\\.", -1)[2])
+            .collect(Collectors.toSet());
+    assertThat(seen).containsExactlyInAnyOrderElementsOf(ModuleRules.moduleNames());
+  }
+
+  @Test
+  void modules_import_only_allowed_modules() {
+    assertThat(violations(ModuleRules.modules(ROOT), PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void some_libraries_are_used_by_one_module_only() {
+    assertThat(violations(ModuleRules.libraries(ROOT), PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void commands_do_not_need_libraries_of_nodes() {
+    assertThat(violations(List.of(ModuleRules.commands(ROOT)), PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void addresses_and_domains_are_not_compared_with_the_case_folding_of_unicode() {
+    assertThat(violations(List.of(ModuleRules.asciiCase(ROOT)), PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void no_module_has_a_cycle_of_packages() {
+    assertThat(violations(List.of(ModuleRules.packageCycles(ROOT)), PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void a_cycle_between_a_package_and_its_subpackage_is_found() {
+    JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES + ".outer");
+    assertThat(violations(List.of(ModuleRules.packageCycles(SAMPLES)), samples))
+        .singleElement()
+        .asString()
+        .contains("outer.inner");
+  }
+
+  @Test
+  void each_package_fits_on_a_screen() {
+    assertThat(ModuleRules.largePackages(PROGRAM, ModuleRules.CLASSES_PER_PACKAGE_MAX)).isEmpty();
+    assertThat(ModuleRules.largePackages(PROGRAM, 1)).isNotEmpty();
+  }
+
+  @Test
+  void class_cycles_of_delivery_are_small_and_stay_inside_a_package() {
+    List<Set<String>> cycles =
+        ClassCycles.find(PROGRAM.stream().filter(type -> inPackage(type, "delivery")).toList());
+    assertThat(cycles)
+        .allSatisfy(
+            cycle -> {
+              assertThat(cycle).hasSizeLessThanOrEqualTo(3);
+              assertThat(
+                      cycle.stream()
+                          .map(name -> name.substring(0, name.lastIndexOf('.')))
+                          .distinct())
+                  .hasSize(1);
+            });
+  }
+
+  @Test
+  void class_cycles_are_found() {
+    List<Set<String>> cycles =
+        ClassCycles.find(
+            new ClassFileImporter()
+                .importPackages(SAMPLES).stream()
+                    .filter(type -> type.getPackageName().endsWith(".cycle"))
+                    .toList());
+    assertThat(cycles).containsExactly(Set.of(SAMPLES + ".cycle.First", SAMPLES + ".cycle.Second"));
+  }
+
+  private static boolean inPackage(JavaClass type, String module) {
+    return type.getPackageName().startsWith(ROOT + "." + module);
+  }
+
+  @Test
+  void package_names_describe_their_content() {
+    assertThat(violations(List.of(ModuleRules.names(ROOT)), PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void the_rules_find_violations_in_sample_classes() {
+    JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES);
+    List<String> violations = violations(ModuleRules.modules(SAMPLES), samples);
+    assertThat(violations)
+        .anyMatch(text -> text.contains("delivery.ImportsQueue") && text.contains("queue.Shard"))
+        .anyMatch(text -> text.contains("node.ImportsOps") && text.contains("ops.Console"))
+        .anyMatch(text -> text.contains("util.Unspecific"))
+        .noneMatch(text -> text.contains("ops.ImportsTestkit"))
+        .noneMatch(text -> text.contains("node.ImportsQueue"));
+    assertThat(violations(List.of(ModuleRules.names(SAMPLES)), samples))
+        .hasSize(1)
+        .allMatch(text -> text.contains("util.Unspecific"));
+    assertThat(violations(ModuleRules.libraries(SAMPLES), samples))
+        .isNotEmpty()
+        .allMatch(text -> text.contains("delivery.ImportsYaml"));
+  }
+
+  @Test
+  void i13_only_listed_classes_use_backtracking_expressions() {
+    assertThat(violations(List.of(BacktrackingRule.of(ROOT, BacktrackingRule.EXEMPTIONS)), PROGRAM))
+        .isEmpty();
+    assertThat(BacktrackingRule.unused(ROOT, BacktrackingRule.EXEMPTIONS, PROGRAM)).isEmpty();
+  }
+
+  @Test
+  void i13_backtracking_expressions_and_unused_exemptions_are_found_in_sample_classes() {
+    JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES + ".regex");
+    assertThat(
+            String.join(
+                "\n", violations(List.of(BacktrackingRule.of(SAMPLES, List.of())), samples)))
+        .contains(
+            "String.matches(",
+            "String.replaceFirst(",
+            "String.replaceAll(",
+            "String.split(",
+            "String.splitWithDelimiters(",
+            "Pattern.compile(",
+            "java.util.Scanner",
+            "onPattern(",
+            "getPathMatcher(",
+            "newDirectoryStream(")
+        .doesNotContain("regex.Linear");
+    Exemption unused = new Exemption("regex.Linear", "sample");
+    List<Exemption> exemptions = List.of(new Exemption("regex.Backtracking", "sample"), unused);
+    assertThat(violations(List.of(BacktrackingRule.of(SAMPLES, exemptions)), samples)).isEmpty();
+    assertThat(BacktrackingRule.unused(SAMPLES, exemptions, samples)).containsExactly(unused);
+  }
+
+  private static List<String> violations(List<ArchRule> rules, JavaClasses classes) {
+    List<String> violations = new ArrayList<>();
+    for (ArchRule rule : rules) {
+      EvaluationResult result = rule.evaluate(classes);
+      for (String detail : result.getFailureReport().getDetails()) {
+        violations.add(detail + " (" + rule.getDescription() + ")");
+      }
+    }
+    return violations;
+  }
+}

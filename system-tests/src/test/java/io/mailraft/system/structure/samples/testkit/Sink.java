@@ -1,0 +1,4 @@
+package io.mailraft.system.structure.samples.testkit;
+
+/** Sample of an imported class. */
+public record Sink(int port) {}

@@ -1,0 +1,212 @@
+package io.mailraft.system.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.PreviousRelease;
+import io.mailraft.testkit.SessionPoint;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.cluster.LoadClient;
+import io.mailraft.testkit.cluster.NodeEnvironment;
+import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.faults.FakeClock;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A TLS cluster of the previous release is upgraded node by node while mail flows, stops halfway
+ * for more than a day, returns to the previous release, and is then upgraded completely. Nothing is
+ * lost, and at each step all replicas are equal (I8). Takes minutes, and some more for the first
+ * build of the previous release.
+ */
+@Tag("long")
+class MixedVersionsTest {
+  private static final int MESSAGES = 200;
+
+  /**
+   * Time that passes halfway. The second step is longer than all periods of tasks and caches, but
+   * shorter than the expiry of mail.
+   */
+  private static final List<Duration> HALFWAY = List.of(Duration.ofHours(1), Duration.ofHours(30));
+
+  @TempDir private Path directory;
+
+  /** Nodes that run this version; the others run the previous release. */
+  private final Set<String> upgraded = ConcurrentHashMap.newKeySet();
+
+  private final List<FakeClock> clocks = new ArrayList<>();
+  private volatile boolean defersMail;
+
+  @Test
+  void i2_i8_the_leader_is_upgraded_first() throws Exception {
+    upgrade("mixed-leader-first", false);
+  }
+
+  @Test
+  void i2_i8_the_leader_is_upgraded_last() throws Exception {
+    upgrade("mixed-leader-last", true);
+  }
+
+  private void upgrade(String name, boolean leaderLast) throws Exception {
+    assumeTrue(
+        FakeClock.unavailable().isEmpty(),
+        () -> "FakeClock " + FakeClock.unavailable().orElseThrow());
+    NodeLauncher previous = PreviousRelease.launcher();
+    NodeLauncher current = NodeLauncher.script();
+    NodeLauncher chosen =
+        (config, options) ->
+            upgraded.contains(config.getFileName().toString().replace(".yaml", ""))
+                ? current.launch(config, options)
+                : previous.launch(config, options);
+    Map<String, NodeEnvironment> environments = environments();
+    try (ClusterRun run =
+        ClusterRun.start(
+            name,
+            3,
+            this::action,
+            options -> options.withLauncher(chosen).withEnvironments(environments).withShards(2))) {
+      exchangeMail(run);
+      NodeProcess leader = run.leader();
+      List<NodeProcess> order = new ArrayList<>(run.cluster.nodes());
+      order.remove(leader);
+      order.addFirst(leader);
+      if (leaderLast) {
+        Collections.reverse(order);
+      }
+      upgrade(run, order.get(0));
+      upgrade(run, order.get(1));
+      letTimePass(run);
+      rollBack(run, List.of(order.get(1), order.get(0)));
+      for (NodeProcess node : order) {
+        upgrade(run, node);
+      }
+      assertPreviousReleaseRefused(run, order.get(1));
+      exchangeMail(run);
+    } finally {
+      for (FakeClock clock : clocks) {
+        clock.close();
+      }
+    }
+  }
+
+  /** Returns environments with different addresses, so that the nodes use TLS. */
+  private Map<String, NodeEnvironment> environments() throws IOException {
+    Map<String, NodeEnvironment> environments = new HashMap<>();
+    for (int number = 1; number <= 3; number++) {
+      FakeClock clock = FakeClock.create(directory.resolve("clock-" + number));
+      clocks.add(clock);
+      environments.put(
+          "n" + number,
+          NodeEnvironment.DEFAULT
+              .withNetwork(List.of(), "127.0.0." + (number + 1), "127.0.0.1")
+              .withVariables(clock.environment()));
+    }
+    return environments;
+  }
+
+  private SinkAction action(SessionPoint point) {
+    return defersMail && point.stage() == SessionStage.RCPT
+        ? SinkAction.reply("451 4.3.2 Not now")
+        : SinkAction.PROCEED;
+  }
+
+  /** Upgrades a node while mail flows. */
+  private void upgrade(ClusterRun run, NodeProcess node) throws Exception {
+    upgraded.add(node.id());
+    restart(run, node);
+    exchangeMail(run);
+    assertNotices(run);
+  }
+
+  /** The clocks of all nodes jump, and mail flows after each jump. */
+  private void letTimePass(ClusterRun run) throws Exception {
+    for (Duration passed : HALFWAY) {
+      for (FakeClock clock : clocks) {
+        clock.jump(passed);
+      }
+      exchangeMail(run);
+      assertNotices(run);
+    }
+  }
+
+  /**
+   * Returns nodes to the previous release. The mail that the mixed cluster has accepted is deferred
+   * until all nodes run this release.
+   */
+  private void rollBack(ClusterRun run, List<NodeProcess> nodes) throws Exception {
+    defersMail = true;
+    try (LoadClient load = run.load(MESSAGES, run.deliveryLedger.acceptedMessages())) {
+      assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+    }
+    for (NodeProcess node : nodes) {
+      upgraded.remove(node.id());
+      restart(run, node);
+    }
+    assertThat(upgraded).isEmpty();
+    defersMail = false;
+    run.settle();
+    run.assertReplicasEqual();
+    exchangeMail(run);
+  }
+
+  /** Restarts a node with its present build while mail flows. */
+  private static void restart(ClusterRun run, NodeProcess node) throws Exception {
+    try (LoadClient load = run.load(MESSAGES, run.deliveryLedger.acceptedMessages())) {
+      run.awaitProgress(20);
+      assertThat(node.stop(ClusterRun.TIMEOUT)).as("exit code of %s", node.id()).isZero();
+      run.cluster.startAll(ClusterRun.TIMEOUT);
+      assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+    }
+  }
+
+  /** Every upgraded node names the nodes that hold back new features. */
+  private void assertNotices(ClusterRun run) throws Exception {
+    for (NodeProcess observer : run.cluster.nodes()) {
+      if (upgraded.contains(observer.id())) {
+        String notices = String.join("\n", run.cluster.status(observer).getNoticesList());
+        for (NodeProcess other : run.cluster.nodes()) {
+          assertThat(notices.contains(other.id() + " (version"))
+              .as("%s in \"%s\" of %s", other.id(), notices, observer.id())
+              .isEqualTo(!upgraded.contains(other.id()));
+        }
+      }
+    }
+  }
+
+  /** After the upgrade of the last node, there is no way back, and the data is not damaged. */
+  private void assertPreviousReleaseRefused(ClusterRun run, NodeProcess node) throws Exception {
+    assertThat(node.stop(ClusterRun.TIMEOUT)).isZero();
+    long logged = Files.size(node.errorLog());
+    upgraded.remove(node.id());
+    node.start();
+    assertThat(node.awaitExit(ClusterRun.TIMEOUT)).isNotZero();
+    assertThat(Files.readString(node.errorLog()).substring((int) logged))
+        .contains(PreviousRelease.REFUSAL);
+    upgraded.add(node.id());
+    run.cluster.startAll(ClusterRun.TIMEOUT);
+  }
+
+  /** Sends mail through every node, then compares the replicas. */
+  private static void exchangeMail(ClusterRun run) throws Exception {
+    try (LoadClient load = run.load(MESSAGES, run.deliveryLedger.acceptedMessages())) {
+      assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+    }
+    run.settle();
+    run.assertReplicasEqual();
+  }
+}

@@ -1,0 +1,48 @@
+package io.mailraft.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.testkit.FreePorts;
+import io.mailraft.testkit.cluster.LocalCluster;
+import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.DisruptionLog;
+import io.mailraft.torture.check.OutcomeLedger;
+import io.mailraft.torture.plan.FaultKind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("long")
+class MembershipChangesTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  @Test
+  void a_node_joins_drains_is_reinstalled_and_is_removed() throws Exception {
+    int unusedPort = FreePorts.free(1).getFirst();
+    try (LocalCluster cluster =
+        LocalCluster.create(LocalCluster.Options.of(1, unusedPort).withAdditionalNodes(1))) {
+      cluster.startAll(TIMEOUT);
+      MembershipChanges changes =
+          new MembershipChanges(
+              cluster,
+              new OutcomeLedger(new DisruptionLog()),
+              new NodeBuilds(NodeLauncher.script(), Optional.empty(), List.of("n1")),
+              TIMEOUT,
+              System.err::println);
+      NodeProcess second = cluster.node("n2");
+      for (FaultKind fault : List.of(FaultKind.JOIN, FaultKind.DRAIN, FaultKind.REINSTALL)) {
+        changes.begin(fault, second);
+        assertThat(changes.complete()).as(fault.label()).isEmpty();
+        assertThat(cluster.nodes()).hasSize(2);
+        cluster.awaitReady(second, TIMEOUT);
+      }
+      changes.begin(FaultKind.REMOVE, second);
+      assertThat(changes.complete()).isEmpty();
+      assertThat(cluster.nodes()).hasSize(1);
+      assertThat(second.isAlive()).isFalse();
+    }
+  }
+}

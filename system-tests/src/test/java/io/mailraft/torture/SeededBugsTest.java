@@ -1,0 +1,61 @@
+package io.mailraft.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.RunResult;
+import io.mailraft.torture.plan.BugScenario;
+import io.mailraft.torture.plan.FaultKind;
+import io.mailraft.torture.plan.FaultPlan;
+import io.mailraft.torture.seededbugs.SeededBug;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Every seeded bug is found by its check, and there are no findings without a bug. To run some bugs
+ * only, use {@code -Dmailraft.plants=NAME,NAME}.
+ */
+@Tag("long")
+class SeededBugsTest {
+  private static final long SEED = 7;
+
+  private static RunResult run(TortureOptions options) throws Exception {
+    for (FaultKind fault : options.faults()) {
+      Optional<String> reason = MachineSetup.unavailable(fault);
+      assumeTrue(reason.isEmpty(), () -> fault.label() + ": " + reason.orElse(""));
+    }
+    RunResult result = TortureRun.perform(options, System.err::println);
+    result.lines().forEach(System.err::println);
+    return result;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void the_check_finds_the_bug(SeededBug bug) throws Exception {
+    String selection = System.getProperty("mailraft.plants", SeededBug.labels());
+    assumeTrue(
+        List.of(selection.split("[, ]+", -1)).contains(bug.label()), () -> "not in " + selection);
+    BugScenario bugScenario = BugScenario.of(bug);
+    RunResult result = run(TortureOptions.ofPlan(SEED, bugScenario.plan()).withSeededBug(bug));
+    assertThat(result.failed(bugScenario.check())).isTrue();
+    assertThat(result.failed(Check.SEEDED)).isFalse();
+  }
+
+  @Test
+  void without_a_bug_the_same_faults_cause_no_finding() throws Exception {
+    Set<FaultPlan.Round> rounds = new LinkedHashSet<>();
+    for (SeededBug bug : SeededBug.values()) {
+      rounds.addAll(BugScenario.of(bug).plan().rounds());
+    }
+    List<FaultPlan.Round> all = new ArrayList<>(rounds);
+    assertThat(run(TortureOptions.ofPlan(SEED, new FaultPlan(all))).findings()).isEmpty();
+  }
+}

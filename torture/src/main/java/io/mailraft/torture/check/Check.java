@@ -1,0 +1,53 @@
+package io.mailraft.torture.check;
+
+import java.util.Locale;
+
+/** Checks during a run and at its end. */
+public enum Check {
+  /** I2: every accepted delivery has a final outcome. */
+  LOST,
+  /** I6: a delivery has a second outcome only if a disruption or a lost reply explains it. */
+  DUPLICATED,
+  /** I3: a message is delivered to all of its recipients or to none. */
+  PARTIAL,
+  /** Content and envelope sender are those of the submitted message. */
+  ALTERED,
+  /** The sink receives only messages that a client submitted and that no node rejected. */
+  UNEXPECTED,
+  /** I2: the sender gets exactly one notification about each failed delivery. */
+  NOTIFIED,
+  /** The queue is empty after the last delivery has a final outcome. */
+  DRAINED,
+  /** I8: all replicas have the same state. */
+  EQUAL,
+  /** After each round, every node becomes ready and accepts mail before a timeout. */
+  PROGRESS,
+  /**
+   * A node process exits only because of an injected fault, and with an exit code that the fault
+   * allows.
+   */
+  EXITED,
+  /**
+   * A node refuses to start on empty or damaged data. The command that its error message names
+   * repairs the node.
+   */
+  DAMAGE,
+  /**
+   * Joins, removals and drains are completed. A removed node stops, refuses to start, and delivers
+   * nothing.
+   */
+  MEMBERS,
+  /** A group has at most one leader per term. */
+  LEADERS,
+  /** No node logs an internal error. */
+  LOG,
+  /** Open files, threads and memory of a node stay below their limits. */
+  LEAKS,
+  /** The requested seeded bug is active on at least one node. */
+  SEEDED;
+
+  /** Returns the name for reports. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

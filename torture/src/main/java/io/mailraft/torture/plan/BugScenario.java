@@ -1,0 +1,167 @@
+package io.mailraft.torture.plan;
+
+import io.mailraft.torture.check.Check;
+import io.mailraft.torture.seededbugs.SeededBug;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * Plan of faults that exposes a seeded bug, and the check that must find the bug.
+ *
+ * @param plan faults for three nodes and one shard
+ * @param check check that must fail
+ */
+public record BugScenario(FaultPlan plan, Check check) {
+  /** Messages per second. The rate is high enough that deliveries are always in progress. */
+  public static final int RATE = 60;
+
+  private static final int BUSY_MILLIS = 3_000;
+  private static final int PAUSE_MILLIS = 2_000;
+
+  /**
+   * Longer than the time in which a fault can explain duplicates, measured from the end of one
+   * fault to the start of the next.
+   */
+  private static final int LONG_PAUSE_MILLIS = 12_000;
+
+  /**
+   * Longer than a lease and the delivery of the claims that return when it expires, but shorter
+   * than the time that a node waits for a reply of the sink.
+   */
+  private static final int PAST_LEASE_MILLIS = 8_200;
+
+  /**
+   * The sink is slow until shortly after the fault, so that the node has many claims when the fault
+   * begins.
+   */
+  private static final int SLOW_MILLIS = 3_500;
+
+  private static final int CLAIMED_MILLIS = 2_000;
+
+  /** The network fault lasts until well after a frozen node has resumed. */
+  private static final int DISCONNECT_MILLIS = 11_000;
+
+  /**
+   * Longer than the timeout of a proposal, and than the time after which a leader without followers
+   * steps down.
+   */
+  private static final int NO_MAJORITY_MILLIS = 6_000;
+
+  /**
+   * The partition starts before the leader is frozen, and ends some time after it has resumed
+   * twice.
+   */
+  private static final int PARTITION_MILLIS = 11_000;
+
+  private static final int DELAY_MILLIS = 1_000;
+  private static final int SECOND_DELAY_MILLIS = 5_000;
+  private static final int FREEZE_MILLIS = 3_500;
+
+  /** Returns the scenario of a seeded bug. */
+  public static BugScenario of(SeededBug bug) {
+    return switch (bug) {
+      // The leader continues alone. The followers restart without the messages that it accepted in
+      // the meantime.
+      case ACK_BEFORE_COMMIT ->
+          new BugScenario(
+              repeated(
+                  1,
+                  new FaultPlan.Round(
+                      PAUSE_MILLIS,
+                      List.of(
+                          FaultInjection.ofFollowers(FaultKind.KILL, 0, 2, NO_MAJORITY_MILLIS)))),
+              Check.LOST);
+      // The killed node has many claims.
+      case LOSE_CLAIM ->
+          new BugScenario(
+              repeated(
+                  1,
+                  new FaultPlan.Round(
+                      PAUSE_MILLIS,
+                      List.of(
+                          FaultInjection.ofSink(FaultKind.SINK_SLOW, SLOW_MILLIS),
+                          FaultInjection.ofFollowers(FaultKind.KILL, 0, 1, PAST_LEASE_MILLIS)
+                              .after(CLAIMED_MILLIS)))),
+              Check.LOST);
+      // Two followers that cannot reach each other ask the third node for its vote at the moment
+      // when it resumes. The third node is frozen twice. After the first time it loses its
+      // leadership, but its last messages still reset the election timeouts of the followers. After
+      // the second time both are candidates.
+      case DOUBLE_VOTE ->
+          new BugScenario(
+              repeated(
+                  8,
+                  new FaultPlan.Round(
+                      PAUSE_MILLIS,
+                      List.of(
+                          FaultInjection.ofFollowers(FaultKind.PART, 0, 2, PARTITION_MILLIS),
+                          FaultInjection.ofLeader(FaultKind.FREEZE, 0, FREEZE_MILLIS)
+                              .after(DELAY_MILLIS),
+                          FaultInjection.ofLeader(FaultKind.FREEZE, 0, FREEZE_MILLIS)
+                              .after(SECOND_DELAY_MILLIS)))),
+              Check.LEADERS);
+      case KNOW_ANY_STORAGE ->
+          new BugScenario(
+              repeated(
+                  1,
+                  new FaultPlan.Round(
+                      PAUSE_MILLIS,
+                      List.of(FaultInjection.ofNodes(FaultKind.WIPE, BUSY_MILLIS, 2)))),
+              Check.DAMAGE);
+      case NO_FSYNC ->
+          new BugScenario(
+              repeated(
+                  1,
+                  new FaultPlan.Round(
+                      LONG_PAUSE_MILLIS,
+                      List.of(FaultInjection.ofNodes(FaultKind.POWER_CUT, BUSY_MILLIS, 1, 2, 3)))),
+              Check.LOST);
+      // When the frozen node resumes, its claims belong to other nodes. It is also disconnected.
+      // Otherwise it would learn that its claims were returned and the content was deleted before
+      // it continues.
+      case IGNORE_LEASE ->
+          new BugScenario(
+              isolated(
+                  FaultInjection.ofSink(FaultKind.SINK_SLOW, SLOW_MILLIS),
+                  FaultInjection.ofFollowers(FaultKind.CUT, 0, 1, DISCONNECT_MILLIS)
+                      .after(CLAIMED_MILLIS),
+                  FaultInjection.ofFollowers(FaultKind.FREEZE, 0, 1, PAST_LEASE_MILLIS)
+                      .after(CLAIMED_MILLIS)),
+              Check.DUPLICATED);
+      // Other nodes repeat the deliveries whose outcome was dropped.
+      case DROP_OUTCOME ->
+          new BugScenario(
+              isolated(FaultInjection.ofFollowers(FaultKind.KILL, 0, 1, PAST_LEASE_MILLIS)),
+              Check.DUPLICATED);
+      case CORRUPT_BODY -> new BugScenario(busySink(1), Check.ALTERED);
+      case LOSE_DEFERRED -> new BugScenario(busySink(1), Check.LOST);
+      case CLOCK_IN_APPLY -> new BugScenario(busySink(1), Check.EQUAL);
+      case LEAK_FILES -> new BugScenario(busySink(3), Check.LEAKS);
+      case END_BY_ITSELF -> new BugScenario(busySink(6), Check.EXITED);
+    };
+  }
+
+  /**
+   * Returns a plan with long pauses before and after the faults, so that no other disruption can
+   * explain a duplicate.
+   */
+  private static FaultPlan isolated(FaultInjection... faults) {
+    return new FaultPlan(
+        List.of(
+            new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of(faults)),
+            new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of())));
+  }
+
+  /** Returns a plan in which only the sink is busy at times, for bugs that need only mail. */
+  private static FaultPlan busySink(int times) {
+    return repeated(
+        times,
+        new FaultPlan.Round(
+            PAUSE_MILLIS, List.of(FaultInjection.ofSink(FaultKind.SINK_BUSY, BUSY_MILLIS))));
+  }
+
+  private static FaultPlan repeated(int times, FaultPlan.Round round) {
+    return new FaultPlan(new ArrayList<>(Collections.nCopies(times, round)));
+  }
+}

@@ -1,0 +1,32 @@
+package io.mailraft.torture.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LogCheckTest {
+  @TempDir private Path directory;
+
+  @Test
+  void internal_errors_are_found_and_effects_of_faults_are_ignored() throws Exception {
+    Path log = directory.resolve("n1.err");
+    Files.write(
+        log,
+        List.of(
+            "2026-01-01T00:00:00.000Z WARN  i.m.q.OutcomeReporter cannot report outcomes, retrying",
+            "Caused by: io.x.ApplyException: group shard-0 stopped before this entry",
+            "ERROR i.m.queue.NodeLease cluster rejected this node, retrying reason=\"node n3 is not a"
+                + " member of the cluster\" logIndex=7",
+            "Caused by: io.x.ApplyException: a record of kind 99",
+            "2026-01-01T00:00:01.000Z ERROR i.m.d.s.OutcomeRecorder BUG: duplicate outcome"
+                + " claim=Claim[n1] outcome=x"));
+    assertThat(LogCheck.internalErrors(log))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("kind 99"),
+            line -> assertThat(line).contains("duplicate outcome"));
+  }
+}
