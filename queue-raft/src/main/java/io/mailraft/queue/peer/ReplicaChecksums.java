@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The apply thread only freezes the state. Another thread reads it, while later entries are
  * applied.
+ *
+ * <p>Empty tables and the order of the tables have no effect. So two versions have equal checksums
+ * although one of them has a new table.
  */
 public final class ReplicaChecksums implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaChecksums.class);
@@ -47,7 +51,7 @@ public final class ReplicaChecksums implements AutoCloseable {
       };
 
   public ReplicaChecksums(List<Table> tables) {
-    this.tables = List.copyOf(tables);
+    this.tables = tables.stream().sorted(Comparator.comparing(Table::name)).toList();
   }
 
   /**
@@ -80,13 +84,15 @@ public final class ReplicaChecksums implements AutoCloseable {
     long[] rows = {0};
     ByteBuffer lengths = ByteBuffer.allocate(8);
     for (Table table : tables) {
-      digest.update(table.name().getBytes(StandardCharsets.UTF_8));
-      digest.update((byte) 0);
+      long rowsBefore = rows[0];
       state.scan(
           table,
           FIRST,
           END,
           (key, value) -> {
+            if (rows[0] == rowsBefore) {
+              digest.update((table.name() + '\0').getBytes(StandardCharsets.UTF_8));
+            }
             digest.update(lengths.clear().putInt(key.length).putInt(value.length).flip());
             digest.update(key);
             digest.update(value);

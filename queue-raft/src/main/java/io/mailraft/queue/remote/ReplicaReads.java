@@ -73,7 +73,7 @@ public final class ReplicaReads implements ReplicaService {
         .orTimeout(WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
         .handleAsync(
             (_, failure) -> {
-              if (table.isEmpty() && request.getFrozen() == Frozen.FROZEN_NONE) {
+              if (request.getTable().isEmpty() && request.getFrozen() == Frozen.FROZEN_NONE) {
                 return Rows.newBuilder().setPosition(position(replica.applied())).build();
               }
               if (failure != null) {
@@ -109,15 +109,11 @@ public final class ReplicaReads implements ReplicaService {
     return replica;
   }
 
+  /** Returns the table with a name; empty if this version has none. */
   private Optional<Table> table(int group, String name) {
-    if (name.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        shards.get(group - 1).replicatedState().tables().stream()
-            .filter(table -> table.name().equals(name))
-            .findFirst()
-            .orElseThrow(() -> new IllegalArgumentException("unknown table " + name)));
+    return shards.get(group - 1).replicatedState().tables().stream()
+        .filter(table -> table.name().equals(name))
+        .findFirst();
   }
 
   private Rows read(Shard shard, RaftGroupHandle replica, Optional<Table> table, ReadRows request)
@@ -159,10 +155,13 @@ public final class ReplicaReads implements ReplicaService {
     AppliedPosition applied =
         state.applied().index() < request.getIndex() ? replica.applied() : state.applied();
     Rows.Builder rows = Rows.newBuilder().setPosition(position(applied));
-    if (request.getKeysCount() > 0) {
-      get(shard, state, table.orElseThrow(), request, rows);
+    if (table.isEmpty()) {
+      // A table of a later version has no rows while this version is in the cluster.
+      request.getKeysList().forEach(_ -> rows.addRows(Row.newBuilder().setMissing(true)));
+    } else if (request.getKeysCount() > 0) {
+      get(shard, state, table.get(), request, rows);
     } else {
-      scan(state, table.orElseThrow(), request, rows);
+      scan(state, table.get(), request, rows);
     }
     return rows.build();
   }

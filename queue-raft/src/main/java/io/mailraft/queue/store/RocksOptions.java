@@ -2,13 +2,11 @@ package io.mailraft.queue.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -140,31 +138,18 @@ final class RocksOptions implements AutoCloseable {
     return families;
   }
 
-  /**
-   * Checks the tables of a database before it is opened. Closes these settings if the check fails.
-   *
-   * @throws StoreException if the database has an unknown table
-   */
-  void rejectUnknownTables(Path directory) throws RocksDBException {
+  /** Returns the tables of a database that are not among the known ones; none if it is new. */
+  static List<Table> unknownTables(Path directory, List<Table> known) throws RocksDBException {
     if (!Files.exists(directory.resolve("CURRENT"))) {
-      return;
-    }
-    Set<ByteBuffer> known = new HashSet<>();
-    for (ColumnFamilyDescriptor family : families) {
-      known.add(ByteBuffer.wrap(family.getName()));
+      return List.of();
     }
     try (Options listOptions = new Options()) {
-      for (byte[] name : RocksDB.listColumnFamilies(listOptions, directory.toString())) {
-        if (!known.contains(ByteBuffer.wrap(name))) {
-          close();
-          throw new StoreException(
-              "database "
-                  + directory
-                  + " has the unknown table "
-                  + new String(name, UTF_8)
-                  + "; start the version that created it");
-        }
-      }
+      return RocksDB.listColumnFamilies(listOptions, directory.toString()).stream()
+          .filter(name -> !Arrays.equals(name, RocksDB.DEFAULT_COLUMN_FAMILY))
+          .map(name -> new String(name, UTF_8))
+          .filter(name -> known.stream().noneMatch(table -> table.name().equals(name)))
+          .map(name -> new Table(name, Table.Removal.ANY, false))
+          .toList();
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyHandle;
@@ -82,8 +83,9 @@ public final class RocksStore implements Store {
   /**
    * Opens the database in a directory, or creates it.
    *
-   * @param tables all tables of the database, including new ones
-   * @throws StoreException if the database cannot be read, or has an unknown table
+   * @param tables tables that this version uses; missing ones are created. The database can have
+   *     further tables of a later version, if they are empty
+   * @throws StoreException if the database cannot be read, or has rows in an unknown table
    */
   public static RocksStore open(Path directory, List<Table> tables, RocksMemory memory) {
     return open(directory, tables, memory, error -> {});
@@ -97,10 +99,17 @@ public final class RocksStore implements Store {
    */
   public static RocksStore open(
       Path directory, List<Table> tables, RocksMemory memory, Consumer<Throwable> onError) {
-    RocksOptions options = new RocksOptions(tables, memory);
+    List<Table> unknown;
+    try {
+      unknown = RocksOptions.unknownTables(directory, tables);
+    } catch (RocksDBException e) {
+      throw RocksErrors.of(directory, "cannot be opened", e);
+    }
+    // RocksDB opens a database only with all of its column families.
+    RocksOptions options =
+        new RocksOptions(Stream.concat(tables.stream(), unknown.stream()).toList(), memory);
     try {
       Files.createDirectories(directory);
-      options.rejectUnknownTables(directory);
       List<ColumnFamilyHandle> handles = new ArrayList<>();
       RocksDB database =
           RocksDB.open(options.database(), directory.toString(), options.families(), handles);
@@ -108,6 +117,7 @@ public final class RocksStore implements Store {
       try {
         store.checkFiles();
         store.applied = store.position(store.latestOptions);
+        store.checkEmpty(unknown, handles.subList(1 + tables.size(), handles.size()));
         return store;
       } catch (StoreException | IOException e) {
         store.close();
@@ -119,6 +129,32 @@ public final class RocksStore implements Store {
     } catch (IOException e) {
       options.close();
       throw new StoreException("cannot create database " + directory + ": " + e, e);
+    }
+  }
+
+  /**
+   * Checks the tables of a later version. That version writes to them only after it has raised the
+   * format level, so the applied position names it.
+   */
+  private void checkEmpty(List<Table> unknown, List<ColumnFamilyHandle> families) {
+    for (int i = 0; i < unknown.size(); i++) {
+      try (RocksIterator rows = database.newIterator(families.get(i))) {
+        rows.seekToFirst();
+        rows.status();
+        if (rows.isValid()) {
+          String version = applied.format().version();
+          throw new StoreException(
+              "database %s has rows in the unknown table %s; start %s"
+                  .formatted(
+                      directory,
+                      unknown.get(i).name(),
+                      version.isEmpty()
+                          ? "the version that wrote them"
+                          : "version " + version + " or newer"));
+        }
+      } catch (RocksDBException e) {
+        throw RocksErrors.of(directory, "cannot be opened", e);
+      }
     }
   }
 

@@ -20,6 +20,7 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
+import io.mailraft.queue.store.Table;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.testkit.cluster.Await;
 import java.time.Duration;
@@ -145,6 +146,15 @@ class RemoteGroupTest {
         assertThat(found).hasSize(Math.min(limit, MESSAGES + 1));
       }
     }
+  }
+
+  @Test
+  void a_table_that_the_version_of_the_replica_does_not_have_is_empty() {
+    Table added = new Table("added", Table.Removal.ANY, false);
+    List<byte[]> keys = new ArrayList<>();
+    remote.view().scan(added, ShardKeys.FIRST, new byte[] {-1}, (key, _) -> keys.add(key));
+    assertThat(keys).isEmpty();
+    assertThat(remote.view().get(added, new byte[] {1})).isEmpty();
   }
 
   @Test

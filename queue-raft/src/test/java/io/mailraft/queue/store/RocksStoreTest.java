@@ -325,13 +325,38 @@ class RocksStoreTest extends StoreContract {
   }
 
   @Test
-  void an_unknown_table_is_rejected_by_its_name() {
+  void an_unknown_table_with_rows_is_rejected_by_its_name() {
+    put(BLOBS, "k", "1");
     store().close();
     assertThatThrownBy(
             () -> RocksStore.open(directory.resolve("store"), List.of(ANY, ONCE), memory))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("table blobs")
-        .hasMessageContaining("version");
+        .hasMessageEndingWith("rows in the unknown table blobs; start the version that wrote them");
+    try (Store later = open(directory.resolve("store"))) {
+      assertThat(get(later, BLOBS, "k")).contains("1");
+      later.commit(later.begin(), new AppliedPosition(1, 9, 0, new FormatLevel(1, 9, "0.2.0")));
+    }
+    assertThatThrownBy(
+            () -> RocksStore.open(directory.resolve("store"), List.of(ANY, ONCE), memory))
+        .hasMessageEndingWith("start version 0.2.0 or newer");
+  }
+
+  @Test
+  void an_empty_unknown_table_is_ignored_in_the_database_and_in_its_snapshots() {
+    put(ANY, "k", "1");
+    store().close();
+    try (RocksStore earlier = RocksStore.open(directory.resolve("store"), List.of(ANY), memory)) {
+      assertThat(get(earlier, ANY, "k")).contains("1");
+      assertThatThrownBy(() -> rows(earlier, BLOBS)).hasMessageContaining("without table blobs");
+      earlier.compactTombstones();
+      earlier.mergeSmallFiles();
+      earlier.checkpoint(directory.resolve("snapshot"));
+    }
+    for (List<Table> tables : List.of(List.of(ANY), TABLES)) {
+      try (Store copy = RocksStore.open(directory.resolve("snapshot"), tables, memory)) {
+        assertThat(get(copy, ANY, "k")).contains("1");
+      }
+    }
   }
 
   @Test
