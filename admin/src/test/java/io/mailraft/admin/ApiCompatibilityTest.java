@@ -7,19 +7,42 @@ import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import io.mailraft.api.admin.AccessProto;
 import io.mailraft.api.admin.Role;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that clients of the last release can use the admin API, and that it states all roles. */
+/**
+ * Checks that clients of the last release can use the admin API, and that it states all roles.
+ * {@code packaging/test-data} stores the API of a release. Before the first release, the API can
+ * change freely.
+ */
 class ApiCompatibilityTest {
+  private static final Path RELEASES = Path.of("src/test/resources/releases");
+  private static final String FILE = "admin-api.txt";
+
+  /** Returns the API that is stored in a directory; empty if there is none. */
+  private static Map<String, String> lastRelease(Path directory) throws IOException {
+    Path file = directory.resolve(FILE);
+    return Files.exists(file)
+        ? Files.readAllLines(file).stream()
+            .map(line -> line.split(" = ", 2))
+            .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]))
+        : Map.of();
+  }
+
+  /** Writes the file that {@code packaging/test-data} stores at a release. */
+  private static void store(Map<String, String> api, Path directory) throws IOException {
+    Files.write(
+        Files.createDirectories(directory).resolve(FILE),
+        api.entrySet().stream().map(entry -> entry.getKey() + " = " + entry.getValue()).toList());
+  }
 
   /** Returns the changes that break clients of a release. */
   private static List<String> problems(Map<String, String> released, Map<String, String> current) {
@@ -39,27 +62,25 @@ class ApiCompatibilityTest {
   @Test
   void clients_of_the_last_release_can_use_the_api() throws Exception {
     Map<String, String> current = ApiListing.of(ApiListing.files());
-    // The next release keeps this file as admin-api.txt.
-    Files.write(
-        Files.createDirectories(Path.of("target")).resolve("admin-api.txt"),
-        current.entrySet().stream()
-            .map(entry -> entry.getKey() + " = " + entry.getValue())
-            .toList());
-    Map<String, String> released;
-    try (InputStream in = getClass().getResourceAsStream("admin-api.txt")) {
-      released =
-          new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8)
-              .lines()
-              .map(line -> line.split(" = ", 2))
-              .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
-    }
-    List<String> problems = problems(released, current);
+    store(current, Path.of("target"));
+    List<String> problems = problems(lastRelease(RELEASES), current);
     if (!problems.isEmpty()) {
       fail(
           "clients of the last release could not use the admin API; see docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
-    assertThat(released).isNotEmpty();
+  }
+
+  @Test
+  void after_a_release_a_change_of_the_present_api_is_reported(@TempDir Path directory)
+      throws Exception {
+    Map<String, String> changed = new TreeMap<>(ApiListing.of(ApiListing.files()));
+    store(changed, directory);
+    assertThat(problems(lastRelease(directory), changed)).isEmpty();
+    String name = changed.keySet().iterator().next();
+    String removed = changed.remove(name);
+    assertThat(problems(lastRelease(directory), changed))
+        .containsExactly("removed or renamed: " + name + " = " + removed);
   }
 
   @Test

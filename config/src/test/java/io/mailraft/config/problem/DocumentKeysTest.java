@@ -13,16 +13,47 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every key and value of the cluster document that is newer than the last release has its format
- * level.
+ * level. {@code packaging/test-data} stores the keys of a release. Before the first release, the
+ * keys can change freely.
  */
 final class DocumentKeysTest {
+  private static final Path RELEASES = Path.of("src/test/resources/releases");
+
+  /** Keys and values of a release, from the file {@code document-keys-LEVEL.txt}. */
+  private record Release(int level, Set<String> paths) {}
+
+  /** Returns the release with the highest level in a directory; empty if there is none. */
+  private static Optional<Release> lastRelease(Path directory) throws IOException {
+    Optional<Release> last = Optional.empty();
+    for (int level = 0; Files.exists(file(directory, level)); level++) {
+      last =
+          Optional.of(
+              new Release(level, new TreeSet<>(Files.readAllLines(file(directory, level)))));
+    }
+    return last;
+  }
+
+  private static Path file(Path directory, int level) {
+    return directory.resolve("document-keys-" + level + ".txt");
+  }
+
+  private static List<String> problems(Map<String, Boolean> known, Release release) {
+    return problems(
+        known,
+        release.paths(),
+        release.level(),
+        known.keySet().stream().collect(Collectors.toMap(path -> path, DocumentKeys::since)));
+  }
 
   private static String resource(String name) throws IOException {
     try (InputStream in = DocumentKeysTest.class.getResourceAsStream(name)) {
@@ -70,21 +101,9 @@ final class DocumentKeysTest {
     // The next release copies this file with packaging/test-data.
     Files.write(
         Files.createDirectories(Path.of("target")).resolve("document-keys.txt"), known.keySet());
-    int level = 0;
-    while (!resource("document-keys-" + (level + 1) + ".txt").isEmpty()) {
-      level++;
-    }
-    Set<String> released =
-        resource("document-keys-" + level + ".txt")
-            .lines()
-            .filter(line -> !line.startsWith("#"))
-            .collect(Collectors.toCollection(TreeSet::new));
     List<String> problems =
         problems(
-            known,
-            released,
-            level,
-            known.keySet().stream().collect(Collectors.toMap(path -> path, DocumentKeys::since)));
+            known, lastRelease(RELEASES).orElse(new Release(DocumentKeys.LEVEL, known.keySet())));
     if (!problems.isEmpty()) {
       fail(
           "older nodes would not understand the cluster document; see docs/internals/format-changes.md:\n"
@@ -93,8 +112,25 @@ final class DocumentKeysTest {
   }
 
   @Test
+  void after_a_release_a_change_of_the_present_keys_is_reported(@TempDir Path directory)
+      throws Exception {
+    assertThat(lastRelease(directory)).isEmpty();
+    Map<String, Boolean> changed = new TreeMap<>(known());
+    for (int level = 0; level <= DocumentKeys.LEVEL; level++) {
+      Files.write(file(directory, level), changed.keySet());
+    }
+    String removed = changed.keySet().iterator().next();
+    changed.remove(removed);
+    changed.put("added", true);
+    assertThat(problems(changed, lastRelease(directory).orElseThrow()))
+        .contains(
+            "new, so add to DocumentKeys.SINCE with " + (DocumentKeys.LEVEL + 1) + ": added",
+            "released, so documents in use may hold it: " + removed);
+  }
+
+  @Test
   void the_web_console_completes_all_keys_and_words() throws Exception {
-    assertThat(resource("document-keys.txt").lines())
+    assertThat(resource("/io/mailraft/config/document-keys.txt").lines())
         .as("document-keys.txt; target/document-keys.txt has the present keys")
         .containsExactlyElementsOf(known().keySet());
   }

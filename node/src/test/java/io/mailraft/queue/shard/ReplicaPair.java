@@ -95,10 +95,14 @@ final class ReplicaPair implements AutoCloseable {
   }
 
   void apply(Entry entry) {
+    apply(entry, Formats.LEVEL);
+  }
+
+  /** Applies an entry at a format level. */
+  void apply(Entry entry, int level) {
     long index = Math.max(0, stores.getFirst().applied().index()) + 1;
     AppliedPosition at =
-        new AppliedPosition(
-            1, index, entry.getStampMillis(), new FormatLevel(Formats.LEVEL, 0, "test"));
+        new AppliedPosition(1, index, entry.getStampMillis(), new FormatLevel(level, 0, "test"));
     assertThat(apply(1, entry, at)).as("results of entry %d", index).isEqualTo(apply(0, entry, at));
   }
 
@@ -112,6 +116,11 @@ final class ReplicaPair implements AutoCloseable {
 
   void assertEqualChecksums() {
     assertThat(checksum(stores.getLast())).isEqualTo(checksum(stores.getFirst()));
+  }
+
+  /** Returns the checksum that {@code mailraft verify-state} would compare. */
+  ChecksumAnswer checksum() {
+    return checksum(stores.getFirst());
   }
 
   private ChecksumAnswer checksum(Store store) {

@@ -20,6 +20,7 @@ import io.mailraft.queue.control.NodeDrains;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.replica.ControlRecords;
 import io.mailraft.queue.shard.row.ShardKeys;
+import io.mailraft.queue.store.ReadView;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -27,8 +28,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -123,41 +124,47 @@ class StateMachineFuzzTest {
   @MethodSource("seeds")
   @FuzzTest
   void i8_a_shard_applies_any_valid_log(byte[] data) {
-    run(shard, data, StateMachineFuzzTest::shardRecord);
+    var _ = run(shard, data, StateMachineFuzzTest::shardRecord);
   }
 
   @MethodSource("seeds")
   @FuzzTest
   void i8_the_control_group_applies_any_valid_log(byte[] data) {
-    run(control, data, StateMachineFuzzTest::controlRecord);
+    var _ = run(control, data, StateMachineFuzzTest::controlRecord);
   }
 
-  private static void run(
-      ReplicaPair replicas, byte[] data, Function<FuzzedRecords, Optional<Record>> nextRecord) {
+  /** Applies the log that some bytes stand for, and returns it. */
+  static List<Entry> run(
+      ReplicaPair replicas,
+      byte[] data,
+      BiFunction<FuzzedRecords, ReadView, Optional<Record>> nextRecord) {
     FuzzedRecords records = new FuzzedRecords(data);
+    List<Entry> log = new ArrayList<>();
     replicas.reset();
     while (records.hasMore()) {
       Entry.Builder entry = Entry.newBuilder().setStampMillis(records.nextStampMillis());
       for (int count = 1 + records.next(3); count > 0; count--) {
-        nextRecord.apply(records).ifPresent(entry::addRecords);
+        nextRecord.apply(records, replicas.view()).ifPresent(entry::addRecords);
       }
-      replicas.apply(entry.build());
+      log.add(entry.build());
+      replicas.apply(log.getLast());
       if (records.next(8) == 7) {
         replicas.restartSecond();
       }
     }
     replicas.restartSecond();
     replicas.assertEqualChecksums();
+    return log;
   }
 
-  private static Optional<Record> shardRecord(FuzzedRecords records) {
+  static Optional<Record> shardRecord(FuzzedRecords records, ReadView view) {
     KindCase kind = records.oneOf(SHARD);
     if (OF_SHARD_LEADER.contains(kind)) {
       return Optional.of(records.record(kind, false));
     }
     Record.Builder record = records.record(kind, true).toBuilder();
     // The time in the key of a notification is hard to guess.
-    List<NotificationRef> open = openNotifications(1 + records.next(3));
+    List<NotificationRef> open = openNotifications(view, 1 + records.next(3));
     if (!open.isEmpty() && record.hasCloseNotification()) {
       record.getCloseNotificationBuilder().setNotification(records.oneOf(open));
     } else if (!open.isEmpty() && record.getStoreMessage().getEnvelope().hasNotification()) {
@@ -166,21 +173,18 @@ class StateMachineFuzzTest {
     return valid(record.build(), Shard::check);
   }
 
-  private static List<NotificationRef> openNotifications(int deliveries) {
+  private static List<NotificationRef> openNotifications(ReadView view, int deliveries) {
     List<NotificationRef> open = new ArrayList<>();
-    shard
-        .view()
-        .scan(
-            ShardKeys.HISTORY,
-            ShardKeys.notificationsFrom(0),
-            ShardKeys.notificationsFrom(-1),
-            (key, _) ->
-                open.add(
-                    ShardKeys.notification(key).toBuilder().setDeliveries(deliveries).build()));
+    view.scan(
+        ShardKeys.HISTORY,
+        ShardKeys.notificationsFrom(0),
+        ShardKeys.notificationsFrom(-1),
+        (key, _) ->
+            open.add(ShardKeys.notification(key).toBuilder().setDeliveries(deliveries).build()));
     return open;
   }
 
-  private static Optional<Record> controlRecord(FuzzedRecords records) {
+  static Optional<Record> controlRecord(FuzzedRecords records, ReadView view) {
     KindCase kind = records.oneOf(List.copyOf(CONTROL));
     if (OF_CONTROL_LEADER.contains(kind)) {
       return Optional.of(records.record(kind, false));
@@ -190,13 +194,13 @@ class StateMachineFuzzTest {
       record
           .getWriteEntriesBuilder()
           .getChangesBuilderList()
-          .forEach(change -> typed(change, records));
+          .forEach(change -> typed(change, records, view));
     }
     return valid(record.build(), ControlRecords::check);
   }
 
   /** Turns some changes into those whose values the state machine reads. */
-  private static void typed(EntryChange.Builder change, FuzzedRecords records) {
+  private static void typed(EntryChange.Builder change, FuzzedRecords records, ReadView view) {
     switch (records.next(6)) {
       case 0 ->
           change
@@ -223,7 +227,7 @@ class StateMachineFuzzTest {
     }
     if (records.next(8) < 7) {
       change.setRevision(
-          KeyValueTable.get(control.view(), change.getNamespace(), change.getKey())
+          KeyValueTable.get(view, change.getNamespace(), change.getKey())
               .map(KeyValueTable.Row::revision)
               .orElse(0L));
     }

@@ -17,9 +17,6 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import io.mailraft.api.format.Format;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,40 +25,40 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that every field, record kind and enum value that is newer than the last release declares
- * its format level, and that released ones have not changed.
+ * its format level, and that released ones have not changed. {@code packaging/test-data} stores the
+ * formats of a release. Before the first release, the formats can change freely.
  */
 class FormatsTest {
+  private static final Path RELEASES = Path.of("src/test/resources/releases");
   private static final Descriptor TYPE = file().findMessageTypeByName("Outer");
 
   /** Formats of a release, from the file {@code formats-LEVEL.txt}. */
   private record Release(int level, Set<String> lines) {}
 
-  private static Release lastRelease() {
-    int level = 0;
-    while (lines(level + 1).isPresent()) {
-      level++;
+  /** Returns the release with the highest level in a directory; empty if there is none. */
+  private static Optional<Release> lastRelease(Path directory) throws IOException {
+    for (int level = Formats.LEVEL + 1; level >= 0; level--) {
+      Path file = directory.resolve("formats-" + level + ".txt");
+      if (Files.exists(file)) {
+        return Optional.of(new Release(level, new TreeSet<>(Files.readAllLines(file))));
+      }
     }
-    return new Release(level, lines(level).orElseThrow());
+    return Optional.empty();
   }
 
-  private static Optional<Set<String>> lines(int level) {
-    try (InputStream in = FormatsTest.class.getResourceAsStream("formats-" + level + ".txt")) {
-      return in == null
-          ? Optional.empty()
-          : Optional.of(
-              new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                  .lines()
-                  .filter(line -> !line.startsWith("#"))
-                  .collect(Collectors.toCollection(TreeSet::new)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** Writes the file that {@code packaging/test-data} stores at a release. */
+  private static void store(Path directory) throws IOException {
+    Files.write(
+        Files.createDirectories(directory).resolve("formats-" + Formats.LEVEL + ".txt"),
+        FormatListing.current().keySet());
   }
 
   private static List<String> problems(Map<String, Integer> current, Release release) {
@@ -92,17 +89,33 @@ class FormatsTest {
   @Test
   void new_fields_declare_their_level_and_released_fields_do_not_change() throws Exception {
     Map<String, Integer> current = FormatListing.current();
-    // packaging/test-data copies this file at the next release.
-    Files.write(
-        Files.createDirectories(Path.of("target")).resolve("formats-" + Formats.LEVEL + ".txt"),
-        current.keySet());
-    List<String> problems = problems(current, lastRelease());
+    store(Path.of("target"));
+    Release release = lastRelease(RELEASES).orElse(new Release(Formats.LEVEL, current.keySet()));
+    List<String> problems = problems(current, release);
     if (!problems.isEmpty()) {
       fail(
           "replicas of different versions would differ; see docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
-    assertThat(Formats.LEVEL).isEqualTo(Collections.max(current.values()));
+    assertThat(Formats.LEVEL).isGreaterThanOrEqualTo(Collections.max(current.values()));
+  }
+
+  @Test
+  void after_a_release_a_change_of_the_present_formats_is_reported(@TempDir Path directory)
+      throws Exception {
+    assertThat(lastRelease(directory)).isEmpty();
+    store(directory);
+    Release release = lastRelease(directory).orElseThrow();
+    Map<String, Integer> changed = new TreeMap<>(FormatListing.current());
+    assertThat(problems(changed, release)).isEmpty();
+    String removed = changed.keySet().iterator().next();
+    changed.remove(removed);
+    changed.put("mailraft.log.Envelope 999 added string", 0);
+    assertThat(problems(changed, release))
+        .containsExactly(
+            "new, so declare [(format.since) = %d]: mailraft.log.Envelope 999 added string"
+                .formatted(Formats.LEVEL + 1),
+            "released, so it must not change: " + removed);
   }
 
   @Test
