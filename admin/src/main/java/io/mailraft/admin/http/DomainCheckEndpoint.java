@@ -13,8 +13,8 @@ import io.mailraft.ingress.http.server.RequestLimiter;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.ingress.http.v1.QueryParameters;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -54,9 +54,9 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
             .filter(name -> name.indexOf('.') > 0)
             .orElseThrow(
                 () ->
-                    new JsonInputException(
+                    new InputException(
                         Fault.INVALID_PARAMETER,
-                        JsonInputException.quoted(text) + " is not a domain such as example.com"));
+                        InputException.quoted(text) + " is not a domain such as example.com"));
     List<Finding> findings = limited(exchange.clientName(), domain);
     exchange.json(
         HttpStatus.OK,

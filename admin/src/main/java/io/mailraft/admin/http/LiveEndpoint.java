@@ -15,7 +15,7 @@ import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.json.JsonMessages;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -97,8 +97,8 @@ final class LiveEndpoint implements BlockingCalls.Call {
   public void serve(HttpCall exchange) throws IOException {
     List<String> watched = exchange.queries("call").stream().distinct().toList();
     if (watched.isEmpty() || watched.size() > CALLS_MAX) {
-      throw new JsonInputException(
-          JsonInputException.Fault.INVALID_PARAMETER,
+      throw new InputException(
+          InputException.Fault.INVALID_PARAMETER,
           "call: must be given 1 to " + CALLS_MAX + " times, like call=/v1/admin/status");
     }
     Account account =

@@ -17,8 +17,8 @@ import io.mailraft.ingress.http.v1.MessageOrderEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
@@ -87,7 +87,7 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
                 () ->
                     notFound(
                         "the message has no recipient "
-                            + JsonInputException.quoted(complaint.recipient())));
+                            + InputException.quoted(complaint.recipient())));
     recorder.complaint(message.get(), delivery, complaint.reason());
     exchange.json(
         HttpStatus.OK,
@@ -111,7 +111,7 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
         SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(exchange.body(), spool, heap, BODY_BYTES_MAX)) {
       if (reader.next() != JsonToken.START_OBJECT) {
-        throw new JsonInputException(
+        throw new InputException(
             Fault.INVALID_CONTENT,
             "the body must be an object such as {\"recipient\": \"ada@example.com\"}");
       }
@@ -127,7 +127,7 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
       reader.end();
     }
     if (recipient.isEmpty()) {
-      throw JsonInputException.field("recipient", "is missing; give the address that complained");
+      throw InputException.field("recipient", "is missing; give the address that complained");
     }
     return new Complaint(recipient, reason);
   }

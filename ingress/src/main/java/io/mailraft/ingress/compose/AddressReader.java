@@ -2,7 +2,7 @@ package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.HeaderEncoder;
@@ -80,7 +80,7 @@ final class AddressReader {
       }
     }
     if (address.isEmpty()) {
-      throw JsonInputException.field(path, "has no address");
+      throw InputException.field(path, "has no address");
     }
     limit.count(path);
     result.add(Mailbox.of(path, name, address.strip()));

@@ -5,7 +5,7 @@ import com.google.re2j.Pattern;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.compose.content.ContentAnalysis;
 import io.mailraft.ingress.compose.content.ContentSource;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.HeaderEncoder;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderList;
@@ -149,16 +149,15 @@ final class BodyPartBuilder {
   /**
    * Checks the type and the headers. Errors in the content are detected while it is written.
    *
-   * @throws JsonInputException if the part is invalid
+   * @throws InputException if the part is invalid
    */
   void check() throws IOException {
     contentType(ContentAnalysis.NOTHING);
     headers(new Turn());
     if (transferEncoding.equals(QUOTED_PRINTABLE) && !isText(type)) {
-      throw JsonInputException.field(
+      throw InputException.field(
           part.path + ".contentTransferEncoding",
-          "quoted-printable is allowed only for text; the type is "
-              + JsonInputException.quoted(type));
+          "quoted-printable is allowed only for text; the type is " + InputException.quoted(type));
     }
   }
 
@@ -211,7 +210,7 @@ final class BodyPartBuilder {
     return result;
   }
 
-  private HeaderWriter headers(Turn turn) throws JsonInputException {
+  private HeaderWriter headers(Turn turn) throws InputException {
     HeaderWriter block = new HeaderWriter();
     for (HeaderField field : part.headers) {
       block.add(field.path(), field.name(), field.encoded());
@@ -220,12 +219,11 @@ final class BodyPartBuilder {
     return block;
   }
 
-  private ContentType contentType(ContentAnalysis analysis) throws JsonInputException {
+  private ContentType contentType(ContentAnalysis analysis) throws InputException {
     String path = part.path + ".contentType";
     ContentType parsed = parsedType();
     if (parsed.getPrimaryType().equalsIgnoreCase("multipart")) {
-      throw JsonInputException.field(
-          path, "must not be multipart; use alternatives or attachments");
+      throw InputException.field(path, "must not be multipart; use alternatives or attachments");
     }
     ParameterList parameters =
         Optional.ofNullable(parsed.getParameterList()).orElseGet(ParameterList::new);

@@ -3,7 +3,7 @@ package io.mailraft.ingress.compose;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Splitter;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.smtp.Xtext;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class DsnOptionsReader {
   }
 
   private static String valid(JsonReader reader, Optional<String> value, String problem)
-      throws JsonInputException {
+      throws InputException {
     return value.orElseThrow(() -> reader.invalid(problem));
   }
 

@@ -2,8 +2,8 @@ package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.HeaderEncoder;
 import io.mailraft.mail.header.HeaderField;
 import java.io.IOException;
@@ -25,8 +25,7 @@ final class HeaderFieldReader {
   /** Creates a field after checking it. */
   @FunctionalInterface
   private interface Factory {
-    HeaderField of(String path, String name, String value, boolean prepared)
-        throws JsonInputException;
+    HeaderField of(String path, String name, String value, boolean prepared) throws InputException;
   }
 
   private HeaderFieldReader(JsonReader reader, Factory factory) {
@@ -143,9 +142,9 @@ final class HeaderFieldReader {
     return reader.token() == JsonToken.VALUE_TRUE;
   }
 
-  private void add(HeaderField field) throws JsonInputException {
+  private void add(HeaderField field) throws InputException {
     if (fields.size() == FIELDS_MAX) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_FIELD,
           field.path() + ": the message has more than " + FIELDS_MAX + " headers");
     }

@@ -5,7 +5,7 @@ import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.HeaderEncoder;
 import io.mailraft.mail.header.HeaderField;
 import java.io.IOException;
@@ -92,7 +92,7 @@ final class ListHeaderReader {
       headerValue(name).ifPresent(values::add);
     }
     if (fields.size() == HEADERS_MAX) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path, "the message has more than " + HEADERS_MAX + " List- headers");
     }
     if (!values.isEmpty()) {
@@ -127,7 +127,7 @@ final class ListHeaderReader {
       }
     }
     if (url.isEmpty()) {
-      throw JsonInputException.field(path, "the field url is missing");
+      throw InputException.field(path, "the field url is missing");
     }
     return Optional.of(value(name, url, comment));
   }
@@ -136,7 +136,7 @@ final class ListHeaderReader {
     String url = reader.text().string(URL_CHARS_MAX).strip();
     if (!URL.matches(url)) {
       throw reader.invalid(
-          JsonInputException.quoted(url)
+          InputException.quoted(url)
               + " is not a URL; use visible ASCII characters without < and >");
     }
     return url;

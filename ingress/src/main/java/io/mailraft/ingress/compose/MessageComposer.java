@@ -51,7 +51,7 @@ final class MessageComposer {
   /**
    * Checks the parts without writing them.
    *
-   * @throws io.mailraft.mail.JsonInputException if a part is invalid
+   * @throws io.mailraft.mail.InputException if a part is invalid
    */
   void check() throws IOException {
     collectParts();

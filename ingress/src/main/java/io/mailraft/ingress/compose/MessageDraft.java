@@ -1,8 +1,8 @@
 package io.mailraft.ingress.compose;
 
 import io.mailraft.delivery.compute.ComputePool;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.HeaderEncoder;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.address.NamedAddress;
@@ -83,9 +83,9 @@ public final class MessageDraft {
    *
    * @return empty if a raw message has no recipients here, so that the envelope must be taken from
    *     its header fields
-   * @throws JsonInputException if there is no sender or no recipient
+   * @throws InputException if there is no sender or no recipient
    */
-  public Optional<MailEnvelope> envelope() throws JsonInputException {
+  public Optional<MailEnvelope> envelope() throws InputException {
     List<Mailbox> recipients =
         hasEnvelope
             ? mailboxes(envelopeTo)
@@ -101,14 +101,14 @@ public final class MessageDraft {
       return Optional.empty();
     }
     if (recipients.isEmpty()) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.NO_RECIPIENTS,
           hasEnvelope
               ? "envelope.to: the message has no recipient"
               : "the message has no recipient; set to, cc, bcc or envelope");
     }
     if (envelopeFrom.isEmpty()) {
-      throw JsonInputException.field("from", "the sender is missing; set from or envelope.from");
+      throw InputException.field("from", "the sender is missing; set from or envelope.from");
     }
     boolean utf8 =
         envelopeFrom.get().chars().anyMatch(c -> c > 0x7e)
@@ -130,17 +130,17 @@ public final class MessageDraft {
   /**
    * Checks the message as far as possible without composing it.
    *
-   * @throws JsonInputException if the message is invalid
+   * @throws InputException if the message is invalid
    */
   public void check() throws IOException {
     if (isRaw()) {
       return;
     }
     if (from.isEmpty()) {
-      throw JsonInputException.field("from", "is missing");
+      throw InputException.field("from", "is missing");
     }
     if (mailboxes(sender).size() > 1) {
-      throw JsonInputException.field("sender", "must be one address");
+      throw InputException.field("sender", "must be one address");
     }
     headerSection =
         Optional.of(
@@ -156,7 +156,7 @@ public final class MessageDraft {
   /**
    * Writes the message. Message-ID and Date are not added if they are missing.
    *
-   * @throws JsonInputException if the content of a part is invalid
+   * @throws InputException if the content of a part is invalid
    * @throws IOException if writing fails
    */
   public void writeTo(OutputStream out) throws IOException {
@@ -168,7 +168,7 @@ public final class MessageDraft {
     new MessageComposer(this).writeTo(out);
   }
 
-  private HeaderWriter headerFields() throws JsonInputException {
+  private HeaderWriter headerFields() throws InputException {
     HeaderWriter writer = new HeaderWriter();
     for (HeaderField field : headers) {
       writer.add(field.path(), field.name(), field.encoded());
@@ -193,7 +193,7 @@ public final class MessageDraft {
 
   private static void addAddresses(
       HeaderWriter writer, String path, String name, List<NamedAddress> addressees)
-      throws JsonInputException {
+      throws InputException {
     List<String> items = new ArrayList<>();
     for (NamedAddress namedAddress : addressees) {
       items.add(namedAddress.header());
@@ -202,13 +202,13 @@ public final class MessageDraft {
   }
 
   private static void add(HeaderWriter writer, String path, String name, String value)
-      throws JsonInputException {
+      throws InputException {
     if (!value.isEmpty()) {
       writer.add(path, name, value);
     }
   }
 
-  private void priority(HeaderWriter writer) throws JsonInputException {
+  private void priority(HeaderWriter writer) throws InputException {
     switch (priority) {
       case "high" -> {
         writer.add(priority, "X-Priority", "1 (Highest)");

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.problem.Suggestion;
 import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.HeaderEncoder;
@@ -116,8 +116,7 @@ public final class MessageDraftReader {
    * Reads a complete document.
    *
    * @param limit address limit of the message
-   * @throws JsonInputException if the document is not a valid message; the exception names the
-   *     field
+   * @throws InputException if the document is not a valid message; the exception names the field
    */
   public static MessageDraft read(JsonReader reader, AddressLimit limit) throws IOException {
     return read(reader, limit, NO_EXTRAS);
@@ -128,14 +127,13 @@ public final class MessageDraftReader {
    *
    * @param limit address limit of the message
    * @param extras reader of additional fields
-   * @throws JsonInputException if the document is not a valid message; the exception names the
-   *     field
+   * @throws InputException if the document is not a valid message; the exception names the field
    */
   public static MessageDraft read(JsonReader reader, AddressLimit limit, Extras extras)
       throws IOException {
     MessageDraftReader draftReader = new MessageDraftReader(reader, extras, limit);
     if (reader.next() != JsonToken.START_OBJECT) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT, "the body is not a message; it must be a JSON object");
     }
     while (reader.next() != JsonToken.END_OBJECT) {
@@ -249,7 +247,7 @@ public final class MessageDraftReader {
     String priority = value(WORD_CHARS_MAX).toLowerCase(Locale.ROOT);
     if (!List.of("", "high", "normal", "low").contains(priority)) {
       throw reader.invalid(
-          JsonInputException.quoted(priority) + " is not a priority; use high, normal or low");
+          InputException.quoted(priority) + " is not a priority; use high, normal or low");
     }
     return priority;
   }
@@ -294,7 +292,7 @@ public final class MessageDraftReader {
             .flatMap(namedAddress -> namedAddress.mailboxes().stream())
             .toList();
     if (senders.size() != 1) {
-      throw JsonInputException.field(path, "must be one address; found " + senders.size());
+      throw InputException.field(path, "must be one address; found " + senders.size());
     }
     return Optional.of(senders.getFirst().address());
   }
@@ -340,7 +338,7 @@ public final class MessageDraftReader {
 
   /** Adds the addresses of a header field, unless the message has the corresponding field. */
   private void addAddresses(List<NamedAddress> addresses, boolean hasField, HeaderField header)
-      throws JsonInputException {
+      throws InputException {
     if (!hasField) {
       addresses.addAll(AddressList.parse(header.path(), header.value(), limit));
     }

@@ -3,7 +3,7 @@ package io.mailraft.ingress.compose;
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.config.value.TextForm;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.util.stream.Collectors;
 
 /** Validation of message ids and content ids (RFC 5322 3.6.4). */
@@ -24,9 +24,9 @@ final class MessageIds {
   /**
    * Returns the id of the message itself, in brackets.
    *
-   * @throws JsonInputException if the id is invalid
+   * @throws InputException if the id is invalid
    */
-  static String messageId(String path, String text) throws JsonInputException {
+  static String messageId(String path, String text) throws InputException {
     String id = addBrackets(text.strip());
     checkLoose(path, id);
     return id;
@@ -35,9 +35,9 @@ final class MessageIds {
   /**
    * Returns ids of other messages, in brackets, separated by spaces.
    *
-   * @throws JsonInputException if an id is invalid
+   * @throws InputException if an id is invalid
    */
-  static String references(String path, String text) throws JsonInputException {
+  static String references(String path, String text) throws InputException {
     String ids =
         IDS.splitToStream(unfold(text.strip()))
             .map(MessageIds::addBrackets)
@@ -68,22 +68,22 @@ final class MessageIds {
   /**
    * Returns a content id (RFC 2392), in brackets.
    *
-   * @throws JsonInputException if the id is invalid
+   * @throws InputException if the id is invalid
    */
-  static String contentId(String path, String text) throws JsonInputException {
+  static String contentId(String path, String text) throws InputException {
     String id = addBrackets(text.strip());
     if (!CONTENT_ID.matches(id.substring(1, id.length() - 1))) {
-      throw JsonInputException.field(
-          path, JsonInputException.quoted(id) + " is not a content id; use ASCII characters");
+      throw InputException.field(
+          path, InputException.quoted(id) + " is not a content id; use ASCII characters");
     }
     return id;
   }
 
-  private static void checkLoose(String path, String id) throws JsonInputException {
+  private static void checkLoose(String path, String id) throws InputException {
     if (id.isEmpty() || !LOOSE.matches(id.substring(1, id.length() - 1))) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path,
-          JsonInputException.quoted(id)
+          InputException.quoted(id)
               + " is not an id; use visible ASCII characters in angle brackets");
     }
   }

@@ -7,7 +7,7 @@ import io.mailraft.ingress.compose.content.DataUrl;
 import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.json.JsonStrings;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.HeaderEncoder;
 import io.mailraft.mail.header.HeaderField;
 import java.io.IOException;
@@ -150,7 +150,7 @@ final class PartReader {
       }
     }
     if (contentRequired && !hasContent && data.isEmpty() && part.raw.isEmpty()) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path + ".content", "is missing; for an empty file, use \"content\": \"\"");
     }
     part.content = data.isPresent() ? data.get().content() : part.content.in(coding);
@@ -233,15 +233,15 @@ final class PartReader {
         : transferEncoding(reader.path(), reader.text().string(WORD_CHARS_MAX));
   }
 
-  private static String transferEncoding(String path, String text) throws JsonInputException {
+  private static String transferEncoding(String path, String text) throws InputException {
     return switch (text.strip().toLowerCase(Locale.ROOT)) {
       case "base64", "b" -> "base64";
       case "quoted-printable", "q" -> "quoted-printable";
       case "", "7bit", "8bit", "binary" -> "";
       default ->
-          throw JsonInputException.field(
+          throw InputException.field(
               path,
-              JsonInputException.quoted(text)
+              InputException.quoted(text)
                   + " is not a transfer encoding; use base64, quoted-printable, 7bit or 8bit");
     };
   }
@@ -250,7 +250,7 @@ final class PartReader {
     String method = shortString(WORD_CHARS_MAX);
     if (!method.isEmpty() && !METHOD.matches(method)) {
       throw reader.invalid(
-          JsonInputException.quoted(method) + " is not a calendar method such as REQUEST");
+          InputException.quoted(method) + " is not a calendar method such as REQUEST");
     }
     return method.toUpperCase(Locale.ROOT);
   }

@@ -22,7 +22,7 @@
  *
  * <h2>Failure</h2>
  *
- * {@code JsonInputException} names the invalid field by its JSON path.
+ * {@code InputException} names the invalid field by its JSON path.
  *
  * <h2>Security</h2>
  *

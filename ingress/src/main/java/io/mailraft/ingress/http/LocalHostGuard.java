@@ -6,7 +6,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.security.account.Account;
 import java.util.Optional;
 import java.util.Set;
@@ -54,6 +54,6 @@ public final class LocalHostGuard implements DecoratingHttpServiceFunction {
             context.path(),
             HttpStatus.FORBIDDEN,
             "ForeignHost",
-            JsonInputException.quoted(host.orElse("")) + " is not a name of this node; " + advice);
+            InputException.quoted(host.orElse("")) + " is not a name of this node; " + advice);
   }
 }

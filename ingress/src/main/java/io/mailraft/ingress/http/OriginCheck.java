@@ -13,7 +13,7 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -53,7 +53,7 @@ public final class OriginCheck implements DecoratingHttpServiceFunction {
           HttpStatus.FORBIDDEN,
           "ForeignOrigin",
           "web pages of "
-              + JsonInputException.quoted(origin.get())
+              + InputException.quoted(origin.get())
               + " cannot use this listener; if this is a name of the listener, add it to"
               + " http.names");
     }

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.mail.spool.Turn;
@@ -91,13 +91,12 @@ public final class JsonReader implements AutoCloseable {
   /**
    * Reads the next token.
    *
-   * @throws JsonInputException if the document has ended or is invalid
+   * @throws InputException if the document has ended or is invalid
    */
   public JsonToken next() throws IOException {
     Optional<JsonToken> next = advance();
     if (next.isEmpty()) {
-      throw new JsonInputException(
-          Fault.INVALID_CONTENT, "the body is not valid JSON: unexpected end");
+      throw new InputException(Fault.INVALID_CONTENT, "the body is not valid JSON: unexpected end");
     }
     return next.get();
   }
@@ -122,7 +121,7 @@ public final class JsonReader implements AutoCloseable {
       }
       spooled = input.take(stringCount);
       if (token == JsonToken.FIELD_NAME && spooled.isPresent()) {
-        throw JsonInputException.field(
+        throw InputException.field(
             path(),
             "the field name is longer than " + SpooledStringReader.SHORT_BYTES_MAX + " bytes");
       }
@@ -134,13 +133,13 @@ public final class JsonReader implements AutoCloseable {
     return next;
   }
 
-  private void countMemory(Supplier<String> path, long chars) throws JsonInputException {
+  private void countMemory(Supplier<String> path, long chars) throws InputException {
     turn.spend(chars);
     memoryChars += chars;
     if (memoryChars > MEMORY_CHARS_MAX) {
-      throw JsonInputException.tooLarge(path.get());
+      throw InputException.tooLarge(path.get());
     }
-    JsonInputException.take(heap, chars * HEAP_PER_CHAR, path);
+    InputException.take(heap, chars * HEAP_PER_CHAR, path);
   }
 
   private void updateFingerprint(RequestFingerprint of) throws IOException {
@@ -162,13 +161,13 @@ public final class JsonReader implements AutoCloseable {
     }
   }
 
-  private static JsonInputException invalidJson(JsonProcessingException e) {
+  private static InputException invalidJson(JsonProcessingException e) {
     String message = String.valueOf(e.getOriginalMessage());
     String where =
         Optional.ofNullable(e.getLocation())
             .map(at -> " (line " + at.getLineNr() + ", column " + at.getColumnNr() + ")")
             .orElse("");
-    return new JsonInputException(
+    return new InputException(
         Fault.INVALID_CONTENT,
         "the body is not valid JSON: " + message.lines().findFirst().orElse("") + where,
         e);
@@ -217,7 +216,7 @@ public final class JsonReader implements AutoCloseable {
     try {
       return parser.getLongValue();
     } catch (JsonProcessingException e) {
-      throw JsonInputException.field(path(), "the number is too large");
+      throw InputException.field(path(), "the number is too large");
     }
   }
 
@@ -240,7 +239,7 @@ public final class JsonReader implements AutoCloseable {
         path.append('[').append(context.getCurrentIndex()).append(']');
       }
     } else if (context.hasCurrentName() && !context.getCurrentName().isEmpty()) {
-      String name = JsonInputException.quoted(context.getCurrentName());
+      String name = InputException.quoted(context.getCurrentName());
       path.append(path.isEmpty() ? "" : ".").append(name, 1, name.length() - 1);
     }
   }
@@ -250,8 +249,8 @@ public final class JsonReader implements AutoCloseable {
    *
    * @param problem description of the problem
    */
-  public JsonInputException invalid(String problem) {
-    return JsonInputException.field(path(), problem);
+  public InputException invalid(String problem) {
+    return InputException.field(path(), problem);
   }
 
   /** Returns the current number as it is written. */
@@ -262,7 +261,7 @@ public final class JsonReader implements AutoCloseable {
   /** Checks that nothing follows the document. */
   public void end() throws IOException {
     if (advance().isPresent()) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT,
           "the body is not valid JSON: unexpected content after the document");
     }

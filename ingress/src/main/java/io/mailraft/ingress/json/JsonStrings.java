@@ -1,6 +1,6 @@
 package io.mailraft.ingress.json;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.SpoolFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -29,9 +29,9 @@ public final class JsonStrings {
     /**
      * Counts a string that is loaded into memory.
      *
-     * @throws JsonInputException if the memory limit is exceeded
+     * @throws InputException if the memory limit is exceeded
      */
-    void count(String path, long bytes) throws JsonInputException;
+    void count(String path, long bytes) throws InputException;
   }
 
   private JsonStrings(
@@ -50,9 +50,9 @@ public final class JsonStrings {
   /**
    * Returns a value that is in memory.
    *
-   * @throws JsonInputException if the value contains an unpaired surrogate
+   * @throws InputException if the value contains an unpaired surrogate
    */
-  static JsonStrings of(String path, String content, SpoolFile spool) throws JsonInputException {
+  static JsonStrings of(String path, String content, SpoolFile spool) throws InputException {
     for (int i = 0; i < content.length(); i++) {
       if (Character.isSurrogate(content.charAt(i))) {
         boolean value =
@@ -60,7 +60,7 @@ public final class JsonStrings {
                 && i + 1 < content.length()
                 && Character.isLowSurrogate(content.charAt(i + 1));
         if (!value) {
-          throw JsonInputException.field(path, UNPAIRED_SURROGATE);
+          throw InputException.field(path, UNPAIRED_SURROGATE);
         }
         i++;
       }
@@ -72,12 +72,12 @@ public final class JsonStrings {
   /**
    * Returns a value that is in the spool file.
    *
-   * @throws JsonInputException if the value contains an unpaired surrogate
+   * @throws InputException if the value contains an unpaired surrogate
    */
   static JsonStrings of(String path, SpooledString spooled, SpoolFile spool, Memory memory)
-      throws JsonInputException {
+      throws InputException {
     if (spooled.fault().isPresent()) {
-      throw JsonInputException.field(path, spooled.fault().get());
+      throw InputException.field(path, spooled.fault().get());
     }
     return new JsonStrings(path, "", Optional.of(spooled), spool, memory);
   }
@@ -96,7 +96,7 @@ public final class JsonStrings {
    * limit of its document.
    *
    * @param maxChars limit of the length, in characters (UTF-16 units)
-   * @throws JsonInputException if the value is longer, or the memory limit is exceeded
+   * @throws InputException if the value is longer, or the memory limit is exceeded
    * @throws IOException if the spool file cannot be read
    */
   public String string(int maxChars) throws IOException {
@@ -118,8 +118,8 @@ public final class JsonStrings {
     return value;
   }
 
-  private JsonInputException tooLong(int maxChars) {
-    return JsonInputException.field(path, "is longer than " + maxChars + " characters");
+  private InputException tooLong(int maxChars) {
+    return InputException.field(path, "is longer than " + maxChars + " characters");
   }
 
   /** Returns a new stream of the value in UTF-8. */

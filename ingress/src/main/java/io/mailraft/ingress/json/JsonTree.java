@@ -36,7 +36,7 @@ public sealed interface JsonTree {
    * Reads the current value.
    *
    * @param stringCharsMax limit of each string, in characters
-   * @throws JsonInputException if the document is invalid or a string is too long
+   * @throws InputException if the document is invalid or a string is too long
    */
   static JsonTree read(JsonReader reader, int stringCharsMax) throws IOException {
     return switch (reader.token()) {

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.json;
 
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.SpoolFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -98,7 +98,7 @@ final class SpooledStringReader extends InputStream {
         throw notUtf8();
       }
       if (state != State.OUTSIDE) {
-        throw new JsonInputException(
+        throw new InputException(
             Fault.INVALID_CONTENT, "the body is not valid JSON: unexpected end in a string");
       }
       return false;
@@ -111,7 +111,7 @@ final class SpooledStringReader extends InputStream {
     }
     bytes += count;
     if (bytes > maxBytes) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.TOO_LARGE, "the body is larger than the limit of " + maxBytes + " bytes");
     }
     for (int i = from; i < count; i++) {
@@ -124,16 +124,15 @@ final class SpooledStringReader extends InputStream {
     return true;
   }
 
-  private static JsonInputException notUtf8() {
-    return new JsonInputException(
-        Fault.INVALID_CONTENT, "the body is not valid JSON: invalid UTF-8");
+  private static InputException notUtf8() {
+    return new InputException(Fault.INVALID_CONTENT, "the body is not valid JSON: invalid UTF-8");
   }
 
   private void take(byte b) throws IOException {
     switch (state) {
       case OUTSIDE -> {
         if (b == 0) {
-          throw new JsonInputException(
+          throw new InputException(
               Fault.INVALID_CONTENT, "the body is not valid JSON: it contains a NUL byte");
         }
         out[outEnd++] = b;

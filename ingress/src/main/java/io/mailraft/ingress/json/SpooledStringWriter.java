@@ -1,7 +1,7 @@
 package io.mailraft.ingress.json;
 
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.SpoolFile;
 import java.io.IOException;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class SpooledStringWriter {
     } else if (b == '\\') {
       escaped = true;
     } else if (b >= 0 && b < ' ') {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT,
           "the body is not valid JSON: control character %d in a string; write it as \\u%04x"
               .formatted(b, b));
@@ -71,7 +71,7 @@ final class SpooledStringWriter {
         unit = 0;
       }
       default ->
-          throw new JsonInputException(
+          throw new InputException(
               Fault.INVALID_CONTENT, "the body is not valid JSON: unknown escape in a string");
     }
   }
@@ -79,7 +79,7 @@ final class SpooledStringWriter {
   private void hex(byte b) throws IOException {
     int digit = b < 0 ? -1 : Character.digit(b, 16);
     if (digit < 0) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT, "the body is not valid JSON: \\u must have four hex digits");
     }
     unit = (unit << 4) | digit;

@@ -21,7 +21,7 @@
  *
  * <h2>Failure</h2>
  *
- * {@code JsonInputException} reports invalid input with its path. Every other {@link
+ * {@code InputException} reports invalid input with its path. Every other {@link
  * java.io.IOException} is an error of the node or of the connection.
  *
  * <h2>Security</h2>

@@ -2,7 +2,7 @@ package io.mailraft.ingress.compose;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -91,7 +91,7 @@ class InjectionTest {
         try {
           assertSafe(composer.bytes(json), json);
           accepted.add(field.getValue());
-        } catch (JsonInputException e) {
+        } catch (InputException e) {
           String message = String.valueOf(e.getMessage());
           boolean named = message.startsWith(field.getValue());
           // An invalid character in a field name can make the JSON itself invalid.
@@ -138,7 +138,7 @@ class InjectionTest {
     try {
       assertSafe(composer.bytes(json(field, escaped(c))), field + " with " + escaped(c));
       return true;
-    } catch (JsonInputException e) {
+    } catch (InputException e) {
       return false; // Rejection is safe.
     }
   }
@@ -166,7 +166,7 @@ class InjectionTest {
             for (String line : new String(message, StandardCharsets.ISO_8859_1).split("\r\n", -1)) {
               assertThat(line.length()).as("%s of %d %s", field, length, unit).isLessThan(999);
             }
-          } catch (JsonInputException e) {
+          } catch (InputException e) {
             assertThat(e.getMessage()).as("%s", field).startsWith(field.getValue());
           }
         }

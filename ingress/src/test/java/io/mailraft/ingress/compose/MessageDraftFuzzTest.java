@@ -3,7 +3,7 @@ package io.mailraft.ingress.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.address.NamedAddress;
@@ -42,18 +42,18 @@ class MessageDraftFuzzTest {
       if (!composer.with(body, MessageDraft::isRaw)) {
         assertValid(message);
       }
-    } catch (JsonInputException e) {
+    } catch (InputException e) {
       assertThat(e.getMessage()).isNotBlank();
     }
   }
 
   /** Every input must yield mailboxes that are parsed again to the same result, or be rejected. */
   @FuzzTest
-  void an_address_list_is_read_or_refused(byte[] bytes) throws JsonInputException {
+  void an_address_list_is_read_or_refused(byte[] bytes) throws InputException {
     List<NamedAddress> read;
     try {
       read = AddressList.parse("to", new String(bytes, StandardCharsets.UTF_8));
-    } catch (JsonInputException e) {
+    } catch (InputException e) {
       assertThat(e.getMessage()).startsWith("to: ");
       return;
     }

@@ -3,8 +3,8 @@ package io.mailraft.ingress.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.smtp.DsnOptions;
 import java.io.IOException;
@@ -84,7 +84,7 @@ class MessageDraftTest {
       })
   void invalid_options_for_notifications_are_refused(String json) {
     assertThatThrownBy(() -> composer.with(json("'dsn': " + json), MessageDraft::dsn))
-        .isInstanceOf(JsonInputException.class)
+        .isInstanceOf(InputException.class)
         .hasMessageContaining("dsn");
   }
 
@@ -109,7 +109,7 @@ class MessageDraftTest {
       assertThatThrownBy(() -> composer.envelope(json(field)))
           .as(field.substring(0, 30))
           .isInstanceOfSatisfying(
-              JsonInputException.class,
+              InputException.class,
               e -> assertThat(e.fault()).isEqualTo(Fault.TOO_MANY_RECIPIENTS));
     }
   }
@@ -129,7 +129,7 @@ class MessageDraftTest {
                             + String.join(",", Collections.nCopies(40, part))
                             + "]")))
         .isInstanceOfSatisfying(
-            JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
+            InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
   }
 
   @Test
@@ -461,7 +461,7 @@ class MessageDraftTest {
   void invalid_fields_are_reported_with_their_path(String fields, String message) {
     assertThatThrownBy(() -> composer.envelope(json(fields)))
         .isInstanceOfSatisfying(
-            JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_FIELD))
+            InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_FIELD))
         .hasMessageStartingWith(message);
   }
 
@@ -514,7 +514,7 @@ class MessageDraftTest {
                       json(
                           "'attachments': [{'encoding': 'base64', 'content': '" + invalid + "'}]")))
           .as(invalid)
-          .isInstanceOf(JsonInputException.class)
+          .isInstanceOf(InputException.class)
           .hasMessageStartingWith("attachments[0].content: is not valid base64");
     }
     assertThatThrownBy(
@@ -531,10 +531,10 @@ class MessageDraftTest {
   void a_message_requires_a_sender_and_a_recipient() {
     assertThatThrownBy(() -> composer.envelope("{\"from\": \"a@b.example\"}"))
         .isInstanceOfSatisfying(
-            JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.NO_RECIPIENTS));
+            InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.NO_RECIPIENTS));
     assertThatThrownBy(() -> composer.envelope(json("'envelope': {'from': 'a@b.example'}")))
         .isInstanceOfSatisfying(
-            JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.NO_RECIPIENTS));
+            InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.NO_RECIPIENTS));
     assertThatThrownBy(() -> composer.envelope("{\"to\": \"a@b.example\"}"))
         .hasMessage("from: is missing");
     assertThatThrownBy(() -> composer.envelope("[]")).hasMessageContaining("a JSON object");

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonToken;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.HeapReservation.Result;
@@ -124,7 +124,7 @@ class JsonReaderTest {
           assertThat(text.utf8().readAllBytes()).isEqualTo(value.getBytes(StandardCharsets.UTF_8));
           if (!value.isEmpty()) {
             assertThatThrownBy(() -> text.string(value.length() - 1))
-                .isInstanceOf(JsonInputException.class)
+                .isInstanceOf(InputException.class)
                 .hasMessageContaining("is longer than");
           }
         }
@@ -182,7 +182,7 @@ class JsonReaderTest {
     assertThatThrownBy(() -> readAll(utf8(text)))
         .as(text)
         .isInstanceOfSatisfying(
-            JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_CONTENT));
+            InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_CONTENT));
   }
 
   /** The same errors in a string that is too long to reach the parser. */
@@ -193,8 +193,7 @@ class JsonReaderTest {
     for (String text : List.of(filler + invalid, invalid + filler, filler + invalid + filler)) {
       assertThatThrownBy(() -> readAll(utf8("{\"a\":\"" + text + "\"}")))
           .isInstanceOfSatisfying(
-              JsonInputException.class,
-              e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_CONTENT));
+              InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_CONTENT));
     }
   }
 
@@ -226,13 +225,13 @@ class JsonReaderTest {
         }
         json.writeBytes(utf8("\"}"));
         assertThatThrownBy(() -> readAll(json.toByteArray()))
-            .isInstanceOf(JsonInputException.class)
+            .isInstanceOf(InputException.class)
             .hasMessageContaining("UTF-8");
       }
     }
     for (var other : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
       assertThatThrownBy(() -> readAll("{\"a\":1}".getBytes(other)))
-          .isInstanceOf(JsonInputException.class);
+          .isInstanceOf(InputException.class);
     }
   }
 
@@ -242,8 +241,7 @@ class JsonReaderTest {
     for (String begin : List.of("\"\0\0\0", "\"\0a\0", "\"\0\0\0\0", "\0\"\0a", "\0\0\0\"")) {
       assertThatThrownBy(() -> readAll((begin + "b\0c\"").getBytes(StandardCharsets.UTF_8)))
           .isInstanceOfSatisfying(
-              JsonInputException.class,
-              e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_CONTENT));
+              InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.INVALID_CONTENT));
     }
   }
 
@@ -258,7 +256,7 @@ class JsonReaderTest {
       for (String half :
           List.of("\\ud83d", "\\ude00", "\\ud83dx", "\\ud83d\\ud83d\\ude00", "\\ude00\\ud83d")) {
         assertThatThrownBy(() -> readAll(utf8("{\"a\":[1,\"" + filler + half + "\"]}")))
-            .isInstanceOf(JsonInputException.class)
+            .isInstanceOf(InputException.class)
             .hasMessage("a[1]: contains an unpaired surrogate, which is not valid Unicode");
       }
     }
@@ -278,7 +276,7 @@ class JsonReaderTest {
       reader.next();
       assertThatThrownBy(reader::next)
           .isInstanceOfSatisfying(
-              JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
+              InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
     }
     StringBuilder many = new StringBuilder("[0");
     for (int i = 0; i < 1_000_000; i++) {
@@ -286,9 +284,9 @@ class JsonReaderTest {
     }
     assertThatThrownBy(() -> readAll(utf8(many.append("]").toString())))
         .isInstanceOfSatisfying(
-            JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
+            InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
     assertThatThrownBy(() -> readAll(utf8("{\"" + "n".repeat(5_000) + "\":1}")))
-        .isInstanceOf(JsonInputException.class)
+        .isInstanceOf(InputException.class)
         .hasMessageContaining("the field name is longer");
   }
 
@@ -309,7 +307,7 @@ class JsonReaderTest {
                 while (reader.next() != JsonToken.END_ARRAY) {}
               })
           .isInstanceOfSatisfying(
-              JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.BUSY));
+              InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.BUSY));
     }
     assertThat(budget.freeBytes()).isEqualTo(64 << 10);
   }
@@ -330,7 +328,7 @@ class JsonReaderTest {
                 }
               })
           .isInstanceOfSatisfying(
-              JsonInputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE))
+              InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE))
           .hasMessageContaining("[8");
       assertThat(chars[0]).isLessThan(4L << 20);
     }
@@ -338,7 +336,7 @@ class JsonReaderTest {
     readAll(many);
   }
 
-  /** Every input must be read or end in a JsonInputException, never in another exception. */
+  /** Every input must be read or end in a InputException, never in another exception. */
   @Test
   void randomly_changed_documents_are_read_or_rejected() throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -362,7 +360,7 @@ class JsonReaderTest {
       }
       try {
         readAll(bytes);
-      } catch (JsonInputException e) {
+      } catch (InputException e) {
         refused++;
       }
     }

@@ -1,7 +1,7 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Turn;
 import java.util.Optional;
@@ -52,16 +52,16 @@ public final class AddressLimit {
    * Counts a mailbox or group. Lets other threads run during a long list.
    *
    * @param path source of the address, for the error message
-   * @throws JsonInputException if the limit is reached or no heap is available
+   * @throws InputException if the limit is reached or no heap is available
    */
-  public void count(String path) throws JsonInputException {
+  public void count(String path) throws InputException {
     turn.spend(HEAP_PER_ADDRESS);
     if (++count > max) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.TOO_MANY_RECIPIENTS, path + ": the message has more than " + max + " addresses");
     }
     if (heap.isPresent()) {
-      JsonInputException.take(heap.get(), HEAP_PER_ADDRESS, () -> path);
+      InputException.take(heap.get(), HEAP_PER_ADDRESS, () -> path);
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.mailraft.mail.address;
 
 import com.google.re2j.Pattern;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -39,9 +39,9 @@ public final class AddressList {
    *
    * @param path source of the list, for error messages
    * @param text unfolded list
-   * @throws JsonInputException if the list is invalid
+   * @throws InputException if the list is invalid
    */
-  public static List<NamedAddress> parse(String path, String text) throws JsonInputException {
+  public static List<NamedAddress> parse(String path, String text) throws InputException {
     return parse(path, text, AddressLimit.unreserved());
   }
 
@@ -51,10 +51,10 @@ public final class AddressList {
    * @param path source of the list, for error messages
    * @param text list, which may be folded
    * @param limit address limit of the message
-   * @throws JsonInputException if the list is invalid or exceeds the limit
+   * @throws InputException if the list is invalid or exceeds the limit
    */
   public static List<NamedAddress> parse(String path, String text, AddressLimit limit)
-      throws JsonInputException {
+      throws InputException {
     String unfolded = unfold(text);
     HeaderEncoder.check(path, unfolded, Integer.MAX_VALUE);
     return new AddressList(path, unfolded, limit).list(false);
@@ -80,7 +80,7 @@ public final class AddressList {
     return unfolded.toString();
   }
 
-  private List<NamedAddress> list(boolean inGroup) throws JsonInputException {
+  private List<NamedAddress> list(boolean inGroup) throws InputException {
     List<NamedAddress> result = new ArrayList<>();
     while (position < text.length()) {
       char c = text.charAt(position);
@@ -132,7 +132,7 @@ public final class AddressList {
   private record Word(StringBuilder written, StringBuilder decoded) {}
 
   /** Parses a mailbox or a group. A comment alone yields nothing. */
-  private List<NamedAddress> item(boolean inGroup) throws JsonInputException {
+  private List<NamedAddress> item(boolean inGroup) throws InputException {
     Item item = new Item();
     while (position < text.length()) {
       if (item.words.size() > WORDS_MAX) {
@@ -171,7 +171,7 @@ public final class AddressList {
     return plainAddress(item);
   }
 
-  private List<NamedAddress> plainAddress(Item item) throws JsonInputException {
+  private List<NamedAddress> plainAddress(Item item) throws InputException {
     String address = item.raw.toString().strip();
     if (address.isEmpty()) {
       return List.of();
@@ -201,7 +201,7 @@ public final class AddressList {
     item.word(word, word);
   }
 
-  private void quoted(Item item) throws JsonInputException {
+  private void quoted(Item item) throws InputException {
     int start = position++;
     StringBuilder decoded = new StringBuilder();
     while (position < text.length() && text.charAt(position) != '"') {
@@ -219,7 +219,7 @@ public final class AddressList {
     item.word(text.substring(start, position), decoded.toString());
   }
 
-  private void comment(StringBuilder target, int depth) throws JsonInputException {
+  private void comment(StringBuilder target, int depth) throws InputException {
     if (depth == COMMENT_DEPTH_MAX) {
       throw invalid("comments are nested too deeply");
     }
@@ -243,7 +243,7 @@ public final class AddressList {
     throw invalid("missing ')' at the end of a comment");
   }
 
-  private void literal(Item item) throws JsonInputException {
+  private void literal(Item item) throws InputException {
     int end = text.indexOf(']', position);
     if (end < 0) {
       throw invalid("missing ']'");
@@ -254,7 +254,7 @@ public final class AddressList {
   }
 
   /** Parses an address in angle brackets, and comments up to the next separator. */
-  private Mailbox angleAddress(Item named) throws JsonInputException {
+  private Mailbox angleAddress(Item named) throws InputException {
     position++;
     Item inner = new Item();
     boolean open = true;
@@ -293,7 +293,7 @@ public final class AddressList {
     return Mailbox.of(path, name.strip(), inner.raw.toString().strip());
   }
 
-  private MailboxGroup group(Item named) throws JsonInputException {
+  private MailboxGroup group(Item named) throws InputException {
     if (named.name.isEmpty()) {
       throw invalid("a group without a name");
     }
@@ -306,13 +306,13 @@ public final class AddressList {
     return new MailboxGroup(named.name.toString().strip(), members);
   }
 
-  private JsonInputException invalid(String what) {
+  private InputException invalid(String what) {
     int from = Math.max(0, Math.min(position, text.length()) - 30);
-    return JsonInputException.field(
+    return InputException.field(
         path,
         what
             + " in "
-            + JsonInputException.quoted(text.substring(from))
+            + InputException.quoted(text.substring(from))
             + " (names that contain a comma must be quoted)");
   }
 }

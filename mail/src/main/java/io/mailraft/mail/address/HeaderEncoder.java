@@ -2,7 +2,7 @@ package io.mailraft.mail.address;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderWriter;
 import jakarta.mail.internet.MimeUtility;
 import java.io.UnsupportedEncodingException;
@@ -42,20 +42,19 @@ public final class HeaderEncoder {
    * @param path JSON path of the value, for the error message
    * @param maxChars limit of the length, in characters
    */
-  public static void check(String path, String value, int maxChars) throws JsonInputException {
+  public static void check(String path, String value, int maxChars) throws InputException {
     if (value.length() > maxChars) {
-      throw JsonInputException.field(path, "is longer than " + maxChars + " characters");
+      throw InputException.field(path, "is longer than " + maxChars + " characters");
     }
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);
       if (c == '\r' || c == '\n') {
-        throw JsonInputException.field(
-            path, "contains a line break, which is not allowed in a header");
+        throw InputException.field(path, "contains a line break, which is not allowed in a header");
       }
       boolean control = (c < ' ' && c != '\t') || (c >= 0x7f && c < 0xa0);
       boolean separator = c == 0x2028 || c == 0x2029;
       if (control || separator) {
-        throw JsonInputException.field(
+        throw InputException.field(
             path,
             "contains the character U+%04X, which is not allowed in a header".formatted((int) c));
       }
@@ -65,7 +64,7 @@ public final class HeaderEncoder {
                 && i + 1 < value.length()
                 && Character.isLowSurrogate(value.charAt(i + 1));
         if (!pair) {
-          throw JsonInputException.field(
+          throw InputException.field(
               path, "contains an unpaired surrogate, which is not valid Unicode");
         }
         i++;
@@ -80,7 +79,7 @@ public final class HeaderEncoder {
    * @param path JSON path of the value, for the error message
    * @param maxChars limit of the length, in characters
    */
-  public static String text(String path, String value, int maxChars) throws JsonInputException {
+  public static String text(String path, String value, int maxChars) throws InputException {
     String text = value;
     if (value.chars().anyMatch(c -> Character.isISOControl(c) || c == 0x2028 || c == 0x2029)) {
       text = CONTROL.removeFrom(joinLines(value));

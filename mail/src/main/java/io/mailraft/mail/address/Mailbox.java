@@ -1,6 +1,6 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.router.EmailAddresses;
 import java.util.List;
@@ -22,10 +22,10 @@ public record Mailbox(String name, String address, String domain) implements Nam
    * Creates a mailbox after checking its address (RFC 5321 4.1.2, RFC 6531 3.3).
    *
    * @param path source of the address, for the error message
-   * @throws JsonInputException if the address cannot receive mail, or a part of it is not allowed
-   *     in a header
+   * @throws InputException if the address cannot receive mail, or a part of it is not allowed in a
+   *     header
    */
-  public static Mailbox of(String path, String name, String address) throws JsonInputException {
+  public static Mailbox of(String path, String name, String address) throws InputException {
     String displayName = HeaderEncoder.text(path, name, NAME_CHARS_MAX).strip();
     HeaderEncoder.check(path, address, ADDRESS_CHARS_MAX);
     Optional<SmtpPath> parsed = SmtpPath.parse("<" + address + ">", 0);
@@ -34,18 +34,17 @@ public record Mailbox(String name, String address, String domain) implements Nam
         || parsed.isEmpty()
         || parsed.get().end() != address.length() + 2
         || !parsed.get().hasDomain()) {
-      throw JsonInputException.field(
-          path, JsonInputException.quoted(address) + " is not an address such as user@example.com");
+      throw InputException.field(
+          path, InputException.quoted(address) + " is not an address such as user@example.com");
     }
     SmtpPath smtpPath = parsed.get();
     String domain =
         EmailAddresses.domainOf(smtpPath.address())
             .orElseThrow(
                 () ->
-                    JsonInputException.field(
+                    InputException.field(
                         path,
-                        JsonInputException.quoted(address)
-                            + " has a domain that cannot receive mail"));
+                        InputException.quoted(address) + " has a domain that cannot receive mail"));
     boolean utf8 = smtpPath.localPart().chars().anyMatch(c -> c > 0x7e);
     return new Mailbox(
         displayName, utf8 ? smtpPath.address() : smtpPath.localPart() + '@' + domain, domain);
@@ -57,7 +56,7 @@ public record Mailbox(String name, String address, String domain) implements Nam
   }
 
   @Override
-  public String header() throws JsonInputException {
+  public String header() throws InputException {
     return name.isEmpty() ? addressOnly() : HeaderEncoder.phrase(name) + " <" + address + ">";
   }
 

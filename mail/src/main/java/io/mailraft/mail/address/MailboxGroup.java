@@ -1,6 +1,6 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,7 +16,7 @@ public record MailboxGroup(String name, List<Mailbox> mailboxes) implements Name
   }
 
   @Override
-  public String header() throws JsonInputException {
+  public String header() throws InputException {
     List<String> members = new ArrayList<>();
     for (Mailbox mailbox : mailboxes) {
       members.add(mailbox.header());

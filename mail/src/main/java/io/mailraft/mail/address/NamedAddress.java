@@ -1,6 +1,6 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.util.List;
 
 /** Item of an address list (RFC 5322 3.4): a mailbox or a group of mailboxes. */
@@ -12,7 +12,7 @@ public sealed interface NamedAddress permits Mailbox, MailboxGroup {
   /**
    * Returns the text for a header field, not folded.
    *
-   * @throws JsonInputException if the text is not allowed in a header
+   * @throws InputException if the text is not allowed in a header
    */
-  String header() throws JsonInputException;
+  String header() throws InputException;
 }

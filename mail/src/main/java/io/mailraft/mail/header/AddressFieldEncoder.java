@@ -1,7 +1,7 @@
 package io.mailraft.mail.header;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.NamedAddress;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class AddressFieldEncoder {
         addresses.add(address.header());
       }
       return String.join(", ", addresses);
-    } catch (JsonInputException e) {
+    } catch (InputException e) {
       // This is not a valid address list, so names and addresses cannot be distinguished.
       return CharMatcher.inRange(' ', '~').negate().replaceFrom(value, '?');
     }

@@ -2,7 +2,7 @@ package io.mailraft.mail.header;
 
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.TextForm;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.HeaderEncoder;
 import java.util.Locale;
 import java.util.Set;
@@ -38,13 +38,12 @@ public record HeaderField(String path, String name, String value, boolean prepar
   /**
    * Creates a field after checking its name and value.
    *
-   * @throws JsonInputException if the name is invalid (RFC 5322 2.2) or belongs to a generated
-   *     field
+   * @throws InputException if the name is invalid (RFC 5322 2.2) or belongs to a generated field
    */
   public static HeaderField of(String path, String name, String value, boolean prepared)
-      throws JsonInputException {
+      throws InputException {
     if (GENERATED.contains(name.toLowerCase(Locale.ROOT))) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path,
           "the header "
               + name
@@ -56,20 +55,20 @@ public record HeaderField(String path, String name, String value, boolean prepar
   /**
    * Creates a field of a part, which can also describe the part.
    *
-   * @throws JsonInputException if the name is invalid (RFC 5322 2.2)
+   * @throws InputException if the name is invalid (RFC 5322 2.2)
    */
   public static HeaderField ofPart(String path, String name, String value, boolean prepared)
-      throws JsonInputException {
+      throws InputException {
     return checked(path, name, value, prepared, VALUE_CHARS_MAX);
   }
 
   /** Creates a field like {@link #ofPart}, with another limit for the value. */
   static HeaderField checked(String path, String name, String value, boolean prepared, int maxChars)
-      throws JsonInputException {
+      throws InputException {
     if (!NAME.matches(name)) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path,
-          JsonInputException.quoted(name)
+          InputException.quoted(name)
               + " is not a header name; use 1 to 100 visible ASCII characters without ':'");
     }
     String text = HeaderEncoder.text(path, value, maxChars).strip();

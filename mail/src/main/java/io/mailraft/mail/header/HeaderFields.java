@@ -1,6 +1,6 @@
 package io.mailraft.mail.header;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.HeaderEncoder;
 import io.mailraft.plugin.HeaderSection;
 import java.io.ByteArrayOutputStream;
@@ -167,7 +167,7 @@ public final class HeaderFields implements HeaderSection {
       } else {
         writer.add(name, name, field.encoded());
       }
-    } catch (JsonInputException | IllegalStateException e) {
+    } catch (InputException | IllegalStateException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
     return line(writer.bytes());

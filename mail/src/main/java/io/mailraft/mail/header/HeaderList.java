@@ -1,6 +1,6 @@
 package io.mailraft.mail.header;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
@@ -81,9 +81,9 @@ public final class HeaderList {
    * Returns the mailboxes in all fields with a name.
    *
    * @param limit address limit of the message
-   * @throws JsonInputException if a value is not an address list; the message names the field
+   * @throws InputException if a value is not an address list; the message names the field
    */
-  public List<Mailbox> mailboxes(String key, AddressLimit limit) throws JsonInputException {
+  public List<Mailbox> mailboxes(String key, AddressLimit limit) throws InputException {
     List<Mailbox> result = new ArrayList<>();
     for (Line line : lines) {
       if (line.key().equals(key)) {
@@ -101,7 +101,7 @@ public final class HeaderList {
   public List<String> addresses(String key) {
     try {
       return mailboxes(key, AddressLimit.unreserved()).stream().map(Mailbox::address).toList();
-    } catch (JsonInputException e) {
+    } catch (InputException e) {
       return List.of(); // The result is for display only. The API also shows the original field.
     }
   }

@@ -1,6 +1,6 @@
 package io.mailraft.mail.header;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import jakarta.mail.internet.MimeUtility;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,9 +25,9 @@ public final class HeaderWriter {
    * @param path JSON path of the value, for the error message
    * @param name valid field name
    * @param value encoded value, not folded
-   * @throws JsonInputException if a line is too long
+   * @throws InputException if a line is too long
    */
-  public void add(String path, String name, String value) throws JsonInputException {
+  public void add(String path, String name, String value) throws InputException {
     addFolded(path, name, fold(name.length() + 2, value.strip()));
   }
 
@@ -47,14 +47,14 @@ public final class HeaderWriter {
   }
 
   /** Adds a field without folding its value. */
-  void addFolded(String path, String name, String value) throws JsonInputException {
+  void addFolded(String path, String name, String value) throws InputException {
     byte[] field = (name + ": " + value + "\r\n").getBytes(StandardCharsets.UTF_8);
     checkOneField(name, field);
     int line = 0;
     for (byte b : field) {
       line = b == '\n' ? 0 : line + 1;
       if (line > LINE_OCTETS_MAX) {
-        throw JsonInputException.field(
+        throw InputException.field(
             path,
             "cannot be folded into lines of at most "
                 + LINE_OCTETS_MAX

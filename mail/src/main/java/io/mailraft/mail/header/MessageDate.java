@@ -1,6 +1,6 @@
 package io.mailraft.mail.header;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -42,9 +42,9 @@ public final class MessageDate {
   /**
    * Parses a date in the format of ISO 8601, RFC 5322 or JavaScript. The default time zone is UTC.
    *
-   * @throws JsonInputException if the date has another format
+   * @throws InputException if the date has another format
    */
-  public static String parse(String path, String text) throws JsonInputException {
+  public static String parse(String path, String text) throws InputException {
     String date = withoutZoneName(text.strip());
     for (DateTimeFormatter format : READ) {
       Optional<OffsetDateTime> parsed = read(format, date);
@@ -52,9 +52,9 @@ public final class MessageDate {
         return format(path, parsed.get());
       }
     }
-    throw JsonInputException.field(
+    throw InputException.field(
         path,
-        JsonInputException.quoted(text)
+        InputException.quoted(text)
             + " is not a date such as 2026-01-31T12:00:00Z or Sat, 31 Jan 2026 12:00:00 +0000");
   }
 
@@ -86,19 +86,19 @@ public final class MessageDate {
   /**
    * Returns the date of a Unix time in milliseconds.
    *
-   * @throws JsonInputException if the year is out of range
+   * @throws InputException if the year is out of range
    */
-  public static String of(String path, long millis) throws JsonInputException {
+  public static String of(String path, long millis) throws InputException {
     try {
       return format(path, Instant.ofEpochMilli(millis).atOffset(ZoneOffset.UTC));
     } catch (DateTimeException e) {
-      throw JsonInputException.field(path, "must be in the years 1900 to 9999");
+      throw InputException.field(path, "must be in the years 1900 to 9999");
     }
   }
 
-  private static String format(String path, OffsetDateTime date) throws JsonInputException {
+  private static String format(String path, OffsetDateTime date) throws InputException {
     if (date.getYear() < 1900 || date.getYear() > 9999) {
-      throw JsonInputException.field(path, "must be in the years 1900 to 9999");
+      throw InputException.field(path, "must be in the years 1900 to 9999");
     }
     // Offsets in a header field cannot have seconds.
     OffsetDateTime headerDate =

@@ -3,7 +3,7 @@ package io.mailraft.mail.address;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AddressListTest {
 
-  private static String format(String list) throws JsonInputException {
+  private static String format(String list) throws InputException {
     StringBuilder format = new StringBuilder();
     for (NamedAddress namedAddress : AddressList.parse("to", list)) {
       for (Mailbox mailbox : namedAddress.mailboxes()) {
@@ -25,7 +25,7 @@ class AddressListTest {
   }
 
   @Test
-  void i13_the_words_of_an_address_are_limited() throws JsonInputException {
+  void i13_the_words_of_an_address_are_limited() throws InputException {
     assertThat(format("a ".repeat(400) + "<a@example.com>")).endsWith("a<a@example.com>");
     assertThatThrownBy(() -> format("a ".repeat(500_000) + "<a@example.com>"))
         .hasMessageContaining("more than 1000 words");
@@ -120,7 +120,7 @@ class AddressListTest {
       })
   void invalid_lists_are_rejected(String list) {
     assertThatThrownBy(() -> AddressList.parse("to", list))
-        .isInstanceOf(JsonInputException.class)
+        .isInstanceOf(InputException.class)
         .hasMessageStartingWith("to: ");
   }
 
@@ -132,8 +132,7 @@ class AddressListTest {
             "a@" + "x".repeat(64) + ".example",
             "a@" + "x.".repeat(130) + "example",
             "N".repeat(1_001) + " <a@b.example>")) {
-      assertThatThrownBy(() -> AddressList.parse("to", address))
-          .isInstanceOf(JsonInputException.class);
+      assertThatThrownBy(() -> AddressList.parse("to", address)).isInstanceOf(InputException.class);
     }
   }
 
@@ -162,7 +161,7 @@ class AddressListTest {
                 .containsExactly(mailbox.address());
           }
         }
-      } catch (JsonInputException e) {
+      } catch (InputException e) {
         assertThat(e).hasMessageStartingWith("to: ");
       }
     }

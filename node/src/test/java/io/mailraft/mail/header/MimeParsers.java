@@ -2,7 +2,7 @@ package io.mailraft.mail.header;
 
 import io.mailraft.ingress.compose.DraftComposer;
 import io.mailraft.ingress.http.submission.HeaderEnvelope;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.node.parsers.ScratchDirectory;
 import java.io.IOException;
@@ -23,7 +23,7 @@ public final class MimeParsers {
     return new DraftComposer(DIRECTORY).bytes(json);
   }
 
-  public static Object date(String text) throws JsonInputException {
+  public static Object date(String text) throws InputException {
     return MessageDate.instant(text) + MessageDate.parse("date", text);
   }
 
@@ -63,7 +63,7 @@ public final class MimeParsers {
     return Optional.of(filter).filter(done -> !done.tooLarge());
   }
 
-  public static Object envelopeOfHeader(byte[] section) throws JsonInputException {
+  public static Object envelopeOfHeader(byte[] section) throws InputException {
     return HeaderEnvelope.of(HeaderList.parse(section, section.length), AddressLimit.unreserved());
   }
 }

@@ -34,7 +34,7 @@ import io.mailraft.ingress.http.resend.ResendParsers;
 import io.mailraft.ingress.http.submission.SubmissionParsers;
 import io.mailraft.ingress.http.v1.BatchParsers;
 import io.mailraft.ingress.smtp.SmtpParsers;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.header.MimeParsers;
 import io.mailraft.mail.mime.BodyLimits;
@@ -265,19 +265,19 @@ final class ForeignParsers {
             .shapes(FIELDS),
         ofText("address-list", text -> AddressList.parse("to", text))
             .covers("AddressList")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example("Ann <a@example.com>, group: b@example.com;")
             .special(ADDRESS + "\n", "…", "<…>")
             .shapes(ADDRESS_LISTS),
         ofText("date", MimeParsers::date)
             .covers("MessageDate")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example("Sat, 31 Jan 2026 12:00:00 +0000 (UTC)")
             .special(" ()1-", "…", "Sat, 31 Jan 2026 12:00:00 +0000 …", "2026-01-31T12:00:00.…")
             .shapes("«(»«)»", "«() »"),
         ofBytes("envelope-of-header", MimeParsers::envelopeOfHeader)
             .covers("HeaderList HeaderEnvelope")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example("From: a@example.com\r\nTo: b@example.com\r\n")
             .within("From: a@example.com\r\nTo: …\r\n", ADDRESS_LISTS)
             .shapes(FIELDS),
@@ -335,12 +335,12 @@ final class ForeignParsers {
             .special(" =_2", "Basic …", "Bearer mr_…"),
         ofBytes("raw-message", SubmissionParsers::lineEnds)
             .covers("LineEndNormalizer")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example("a\n")
             .special("\r\n", "…"),
         ofBytes("json-message", MimeParsers::draft)
             .covers("JsonReader MessageDraftReader HeaderEncoder MessageIds DataUrl")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .upTo(15_000)
             .example(
                 draft("'subject':'a','text':'b','attachments':[{'filename':'c','content':'d'}]"))
@@ -379,32 +379,32 @@ final class ForeignParsers {
                     "'dsn':{'id':'a','notify':[«'delay',»'delay']},'date':'2026-01-31','icalEvent':{'method':'request','content':'a'}")),
         ofBytes("json-options", BatchParsers::options)
             .covers("SubmissionOptionsReader SendAt")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example(draft("'tags':['a'],'metadata':{'a':'b'},'sendAt':'10m'"))
             .within(draft("'metadata':…"), JSON_VALUES)
             .shapes(draft("'tags':[«'a',»'a']"), draft("'sendAt':'«1»s'")),
         ofBytes("resend-email", ResendParsers::email)
             .covers("ResendFields")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example(
                 draft("'tags':[{'name':'a','value':'b'}],'scheduled_at':'1970-01-02T08:00:00Z'"))
             .within(draft("'tags':…"), JSON_VALUES)
             .shapes(draft("'tags':[«{'name':'a'},»{'name':'a'}]")),
         ofBytes("json-batch", BatchParsers::batch)
             .covers("ingress.http.v1.BatchReader")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example(json("{'template':{},'messages':[{'data':{}}]}"))
             .special(JSON, "…")
             .within(json("[{'a':…}]"), JSON_VALUES)
             .shapes("[«{},»{}]"),
         ofBytes("template-data", BatchParsers::merge)
             .covers("JsonTree TemplateMerger")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example(json("{'text':'{{a}}','data':{'a':1}}"))
             .within(json("{'text':'{{a}}{{#a}}{{.}}{{/a}}','data':{'a':…}}"), JSON_VALUES),
         ofText("template", BatchParsers::template)
             .covers("MergeTemplate")
-            .refusesWith(JsonInputException.class)
+            .refusesWith(InputException.class)
             .example("{{#list}}{{.}}{{/list}}{{a.a}}")
             .special("{}. \n#!", "…", "{{…}}")
             .shapes(

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.compose.content;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
@@ -38,8 +38,8 @@ abstract class CharsetInputStream extends InputStream {
     out[outEnd++] = (byte) b;
   }
 
-  final JsonInputException invalid(String problem) {
-    return JsonInputException.field(path, problem);
+  final InputException invalid(String problem) {
+    return InputException.field(path, problem);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.compose.content;
 
 import io.mailraft.ingress.json.JsonStrings;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.HeaderEncoder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,7 +24,7 @@ public record DataUrl(String contentType, PartContent content) {
    * Parses a URL without loading its content.
    *
    * @return empty if the text is not a data URL
-   * @throws JsonInputException if the URL is invalid
+   * @throws InputException if the URL is invalid
    */
   public static Optional<DataUrl> of(JsonStrings url) throws IOException {
     String start;
@@ -36,7 +36,7 @@ public record DataUrl(String contentType, PartContent content) {
     }
     int comma = start.indexOf(',');
     if (comma < 0) {
-      throw JsonInputException.field(
+      throw InputException.field(
           url.path(), "is not a data URL such as data:text/plain;base64,SGVsbG8=");
     }
     String type = start.substring(SCHEME.length(), comma);

@@ -2,7 +2,7 @@ package io.mailraft.ingress.compose.content;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.ingress.json.JsonStrings;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,9 +62,9 @@ public final class PartContent {
   /**
    * Parses the name of an encoding.
    *
-   * @throws JsonInputException if the name is unknown
+   * @throws InputException if the name is unknown
    */
-  public static Coding coding(String path, String name) throws JsonInputException {
+  public static Coding coding(String path, String name) throws InputException {
     return switch (CharMatcher.anyOf("-_ ").removeFrom(name.toLowerCase(Locale.ROOT))) {
       case "utf8", "text", "ascii", "usascii" -> Coding.UTF8;
       case "base64", "base64url" -> Coding.BASE64;
@@ -72,9 +72,9 @@ public final class PartContent {
       case "latin1", "binary" -> Coding.LATIN1;
       case "utf16le", "ucs2" -> Coding.UTF16LE;
       default ->
-          throw JsonInputException.field(
+          throw InputException.field(
               path,
-              JsonInputException.quoted(name)
+              InputException.quoted(name)
                   + " is not an encoding; use utf-8, base64, base64url, hex, latin1 or utf16le");
     };
   }

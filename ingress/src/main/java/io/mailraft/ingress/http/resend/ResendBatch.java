@@ -7,7 +7,7 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.v1.BatchEndpoint;
 import io.mailraft.ingress.http.v1.BatchResponse;
 import io.mailraft.ingress.http.v1.MessageSubmitter;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.SpoolFile;
 import java.io.IOException;
 import java.util.Map;
@@ -23,8 +23,8 @@ final class ResendBatch implements BatchEndpoint.Format {
   @Override
   public boolean allOrNone(HttpCall exchange, int messages) throws IOException {
     if (messages == 0 || messages > EMAILS_MAX) {
-      throw new JsonInputException(
-          JsonInputException.Fault.INVALID_CONTENT,
+      throw new InputException(
+          InputException.Fault.INVALID_CONTENT,
           "a batch has 1 to " + EMAILS_MAX + " emails, not " + messages);
     }
     return !isPermissive(exchange);

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.server;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.SpoolFullException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -33,15 +33,15 @@ public final class ErrorMapper {
    */
   public static ApiError of(Exception thrown, String request) {
     return switch (thrown) {
-      case JsonInputException e when e.fault() == JsonInputException.Fault.BUSY ->
+      case InputException e when e.fault() == InputException.Fault.BUSY ->
           ApiError.of(
               HttpStatus.SERVICE_UNAVAILABLE,
               e.fault().code(),
               String.valueOf(e.getMessage()),
               Optional.of(SOON));
-      case JsonInputException e ->
+      case InputException e ->
           new ApiError(
-              e.fault() == JsonInputException.Fault.TOO_LARGE
+              e.fault() == InputException.Fault.TOO_LARGE
                   ? HttpStatus.REQUEST_ENTITY_TOO_LARGE
                   : HttpStatus.BAD_REQUEST,
               e.fault().code(),

@@ -13,7 +13,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.util.SafeCloseable;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.security.account.Account;
@@ -200,12 +200,12 @@ public final class HttpCall {
    * Reserves heap for data that stays in memory while the request waits for its client (I13). The
    * request keeps the largest amount until it ends, so a page can replace the previous one.
    *
-   * @throws JsonInputException if the memory is not available
+   * @throws InputException if the memory is not available
    */
-  public void hold(long bytes) throws JsonInputException {
+  public void hold(long bytes) throws InputException {
     if (bytes > heldBytes) {
       heap = heap.or(() -> Optional.of(budget.share(clientName())));
-      JsonInputException.take(heap.orElseThrow(), bytes - heldBytes, () -> "the requested data");
+      InputException.take(heap.orElseThrow(), bytes - heldBytes, () -> "the requested data");
       heldBytes = bytes;
     }
   }
@@ -215,7 +215,7 @@ public final class HttpCall {
    *
    * @param storedBytes returns the size of a row
    */
-  public <T> void hold(List<T> rows, ToIntFunction<T> storedBytes) throws JsonInputException {
+  public <T> void hold(List<T> rows, ToIntFunction<T> storedBytes) throws InputException {
     hold(
         rows.stream()
             .mapToLong(row -> ROW_BYTES + (long) Character.BYTES * storedBytes.applyAsInt(row))

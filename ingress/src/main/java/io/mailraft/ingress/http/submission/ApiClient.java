@@ -5,8 +5,8 @@ import io.mailraft.config.value.HostNames;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.SenderRights;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.security.account.Account;
 import java.net.InetAddress;
@@ -35,9 +35,9 @@ public record ApiClient(
    * is only named. The result has no right to send; see {@link RequestPreconditions#sender}.
    *
    * @param trusted whether the listener trusts all of its clients
-   * @throws JsonInputException if the user name or address is invalid
+   * @throws InputException if the user name or address is invalid
    */
-  public static ApiClient of(HttpCall exchange, boolean trusted) throws JsonInputException {
+  public static ApiClient of(HttpCall exchange, boolean trusted) throws InputException {
     Optional<Account> account = exchange.account();
     boolean trust = trusted || account.filter(Account::trustRouting).isPresent();
     Optional<String> user = exchange.header(USER).filter(given -> trust && account.isEmpty());
@@ -57,22 +57,22 @@ public record ApiClient(
     return new ApiClient(user, origin, trusted, tls, given);
   }
 
-  private static void check(String user) throws JsonInputException {
+  private static void check(String user) throws InputException {
     boolean plain = user.chars().allMatch(c -> c >= ' ' && c <= '~');
     if (!plain || user.length() > USER_CHARS_MAX) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_PARAMETER,
           USER + ": at most " + USER_CHARS_MAX + " visible ASCII characters");
     }
   }
 
-  private static InetAddress address(String text) throws JsonInputException {
-    JsonInputException invalid =
-        new JsonInputException(
+  private static InetAddress address(String text) throws InputException {
+    InputException invalid =
+        new InputException(
             Fault.INVALID_PARAMETER,
             ORIGIN
                 + ": "
-                + JsonInputException.quoted(text)
+                + InputException.quoted(text)
                 + " is not an IP address such as 192.0.2.1");
     if (text.indexOf('/') >= 0) {
       throw invalid;

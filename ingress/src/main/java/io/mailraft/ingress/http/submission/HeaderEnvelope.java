@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.submission;
 
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
@@ -26,10 +26,10 @@ public final class HeaderEnvelope {
    * @param from envelope sender; "" or "&lt;&gt;" for the null sender
    * @param to address lists
    * @param limit limit for the addresses of the message
-   * @throws JsonInputException if an address list is invalid or empty
+   * @throws InputException if an address list is invalid or empty
    */
   public HeaderEnvelope(Optional<String> from, List<String> to, AddressLimit limit)
-      throws JsonInputException {
+      throws InputException {
     this.limit = limit;
     this.sender = from.isPresent() ? Optional.of(reversePath(from.get())) : Optional.empty();
     for (String list : to) {
@@ -37,11 +37,11 @@ public final class HeaderEnvelope {
           .forEach(namedAddress -> recipients.addAll(namedAddress.mailboxes()));
     }
     if (!to.isEmpty() && recipients.isEmpty()) {
-      throw new JsonInputException(Fault.NO_RECIPIENTS, "the parameter to contains no address");
+      throw new InputException(Fault.NO_RECIPIENTS, "the parameter to contains no address");
     }
   }
 
-  private static String reversePath(String text) throws JsonInputException {
+  private static String reversePath(String text) throws InputException {
     if (text.isBlank() || text.strip().equals("<>")) {
       return "";
     }
@@ -50,23 +50,23 @@ public final class HeaderEnvelope {
             .flatMap(namedAddress -> namedAddress.mailboxes().stream())
             .toList();
     if (found.size() != 1) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_PARAMETER, "the parameter from must be one address; found " + found.size());
     }
     return found.getFirst().address();
   }
 
   /** Returns the envelope from the header fields of a message alone. */
-  public static MailEnvelope of(HeaderList headers, AddressLimit limit) throws JsonInputException {
+  public static MailEnvelope of(HeaderList headers, AddressLimit limit) throws InputException {
     return new HeaderEnvelope(Optional.empty(), List.of(), limit).with(headers);
   }
 
   /**
    * Returns the envelope, with missing parts from the header fields.
    *
-   * @throws JsonInputException if there is no sender or no recipient
+   * @throws InputException if there is no sender or no recipient
    */
-  public MailEnvelope with(HeaderList headers) throws JsonInputException {
+  public MailEnvelope with(HeaderList headers) throws InputException {
     List<Mailbox> to = new ArrayList<>(recipients);
     if (to.isEmpty()) {
       for (String name : List.of("to", "cc", "bcc")) {
@@ -74,7 +74,7 @@ public final class HeaderEnvelope {
       }
     }
     if (to.isEmpty()) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.NO_RECIPIENTS,
           "the message has no recipient; add To, Cc or Bcc, or the query parameter to");
     }
@@ -88,14 +88,14 @@ public final class HeaderEnvelope {
     return new MailEnvelope(from, to, utf8);
   }
 
-  private String sender(HeaderList headers) throws JsonInputException {
+  private String sender(HeaderList headers) throws InputException {
     for (String name : List.of("from", "sender")) {
       List<Mailbox> found = headers.mailboxes(name, limit);
       if (!found.isEmpty()) {
         return found.getFirst().address();
       }
     }
-    throw new JsonInputException(
+    throw new InputException(
         Fault.INVALID_CONTENT, "the message has no sender; add From, or the query parameter from");
   }
 }

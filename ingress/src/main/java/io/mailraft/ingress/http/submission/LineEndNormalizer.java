@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.submission;
 
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import java.io.IOException;
 
 /**
@@ -42,7 +42,7 @@ final class LineEndNormalizer {
     for (int i = offset; i < end; i++) {
       byte b = block[i];
       if (afterCr && b != '\n') {
-        throw new JsonInputException(
+        throw new InputException(
             Fault.INVALID_CONTENT, "the message contains a CR without LF; end lines with CRLF");
       }
       if (b == '\n') {
@@ -64,14 +64,14 @@ final class LineEndNormalizer {
     sink.write(block, start, end - start);
   }
 
-  private void checkByte(byte b) throws JsonInputException {
+  private void checkByte(byte b) throws InputException {
     if (b == 0) {
-      throw new JsonInputException(Fault.INVALID_CONTENT, "the message contains a NUL byte");
+      throw new InputException(Fault.INVALID_CONTENT, "the message contains a NUL byte");
     }
     eightBit |= b < 0;
     atLineStart = false;
     if (++lineBytes > maxLineBytes) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT,
           "a line of the message is longer than the limit of " + maxLineBytes + " bytes");
     }
@@ -80,7 +80,7 @@ final class LineEndNormalizer {
   /** Ends the message. Adds a CRLF if the last line has none. */
   void end() throws IOException {
     if (afterCr) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT, "the message ends with a CR without LF; end lines with CRLF");
     }
     if (hasContent && !atLineStart) {

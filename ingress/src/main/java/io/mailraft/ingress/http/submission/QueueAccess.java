@@ -5,7 +5,7 @@ import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
@@ -222,7 +222,7 @@ public final class QueueAccess {
         HttpStatus.NOT_FOUND,
         "NotFound",
         "message "
-            + JsonInputException.quoted(id)
+            + InputException.quoted(id)
             + " not found: the id is unknown, the timeline has expired, or the message belongs to"
             + " another account");
   }

@@ -5,7 +5,7 @@ import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.ClientDisconnectedException;
 import io.mailraft.ingress.submission.MessageLog;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;
 import java.io.IOException;
 import java.util.Optional;
@@ -53,7 +53,7 @@ public final class RefusalLog {
     return switch (failure) {
       case QueueException e -> e.reason().code() + " " + e.reason().enhanced() + " " + e.text();
       case ApiException e -> e.code() + ": " + e.getMessage();
-      case JsonInputException e -> e.fault().code() + ": " + e.getMessage();
+      case InputException e -> e.fault().code() + ": " + e.getMessage();
       default -> HttpStatus.SERVICE_UNAVAILABLE + ": " + failure.getMessage();
     };
   }

@@ -4,8 +4,8 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.QueueException;
 import java.io.IOException;
 import java.util.Optional;
@@ -21,7 +21,7 @@ public final class RequestPreconditions {
    * @param accepted returns whether the media type is accepted
    * @param hint required header, for the error message
    * @throws ApiException if the media type is wrong or the body is compressed
-   * @throws JsonInputException if the body is too large
+   * @throws InputException if the body is too large
    */
   public static void check(
       HttpCall exchange, HttpSubmissionContext context, Predicate<MediaType> accepted, String hint)
@@ -43,7 +43,7 @@ public final class RequestPreconditions {
     }
     long length = exchange.contentLength().orElse(0);
     if (length > context.maxMessageBytes()) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.TOO_LARGE,
           "the body has " + length + " bytes; the limit is " + context.maxMessageBytes());
     }
@@ -53,7 +53,7 @@ public final class RequestPreconditions {
    * Returns the client that submits mail with a request.
    *
    * @throws QueueException if the account of the client is suspended
-   * @throws JsonInputException if a header field that describes the client is invalid
+   * @throws InputException if a header field that describes the client is invalid
    */
   public static ApiClient sender(HttpCall exchange, HttpSubmissionContext context)
       throws IOException, QueueException {
@@ -73,7 +73,7 @@ public final class RequestPreconditions {
    * Checks the headers of a request whose body is JSON.
    *
    * @throws ApiException if the media type is wrong or the body is compressed
-   * @throws JsonInputException if the body is too large
+   * @throws InputException if the body is too large
    */
   public static void json(HttpCall exchange, HttpSubmissionContext context) throws IOException {
     check(

@@ -9,8 +9,8 @@ import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.IncomingMessage;
 import io.mailraft.ingress.submission.InvalidContentException;
 import io.mailraft.ingress.submission.SubmissionOptions;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.header.HeaderList;
 import io.mailraft.mail.smtp.DsnOptions;
@@ -122,7 +122,7 @@ public final class StreamedSubmission implements AutoCloseable {
     try {
       int header = message.write(block, offset, count);
       if (keepsHeaders) {
-        JsonInputException.take(heap, (long) HEAP_PER_BYTE * header, () -> "the header section");
+        InputException.take(heap, (long) HEAP_PER_BYTE * header, () -> "the header section");
         headerCopy.write(block, offset, header);
       }
     } catch (InvalidContentException e) {
@@ -134,31 +134,31 @@ public final class StreamedSubmission implements AutoCloseable {
     }
   }
 
-  private JsonInputException rejected(InvalidContentException e) {
+  private InputException rejected(InvalidContentException e) {
     return switch (e.fault()) {
       case TOO_LARGE ->
-          new JsonInputException(
+          new InputException(
               Fault.TOO_LARGE,
               "the message is larger than the limit of " + context.maxMessageBytes() + " bytes",
               e);
       case HEADER_TOO_LARGE ->
-          new JsonInputException(
+          new InputException(
               Fault.TOO_LARGE,
               "the header section is larger than the limit of "
                   + context.limits().maxHeaderBytes()
                   + " bytes",
               e);
       case TOO_MANY_FIELDS, FIELD_TOO_LONG ->
-          new JsonInputException(Fault.TOO_LARGE, String.valueOf(e.getMessage()), e);
+          new InputException(Fault.TOO_LARGE, String.valueOf(e.getMessage()), e);
       case MAIL_LOOP ->
-          new JsonInputException(
+          new InputException(
               Fault.MAIL_LOOP,
               "mail loop: the message has more than "
                   + context.limits().maxReceivedHeaders()
                   + " Received headers",
               e);
       case SEVERAL_FROM_FIELDS, INVALID_TAGS ->
-          new JsonInputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
+          new InputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
     };
   }
 
@@ -179,7 +179,7 @@ public final class StreamedSubmission implements AutoCloseable {
    * Ends the content.
    *
    * @throws QueueException if the queue rejects the message
-   * @throws JsonInputException if the content is incomplete or invalid
+   * @throws InputException if the content is incomplete or invalid
    */
   public void end() throws IOException, QueueException {
     try {
@@ -199,7 +199,7 @@ public final class StreamedSubmission implements AutoCloseable {
    *
    * @param dsn options for delivery status notifications about all recipients
    * @throws QueueException if the queue rejected the message, or if the result is unknown
-   * @throws JsonInputException if there are too many recipients
+   * @throws InputException if there are too many recipients
    * @throws ApiException if a hook rejects the message or cannot be called
    */
   public AcceptedMessage commit(MailEnvelope mail, DsnOptions dsn)
@@ -237,12 +237,12 @@ public final class StreamedSubmission implements AutoCloseable {
    * Checks the number and total length of the recipients.
    *
    * @param dsn options that are stored with each recipient
-   * @throws JsonInputException if a limit is exceeded
+   * @throws InputException if a limit is exceeded
    */
   public static void check(MailEnvelope mail, DsnOptions dsn, HttpSubmissionContext context)
-      throws JsonInputException {
+      throws InputException {
     if (mail.recipients().size() > context.maxRecipients()) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.TOO_MANY_RECIPIENTS,
           "the message has "
               + mail.recipients().size()
@@ -261,7 +261,7 @@ public final class StreamedSubmission implements AutoCloseable {
                         .bytes())
             .sum();
     if (bytes > RecipientAddress.TOGETHER_BYTES_MAX) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.TOO_MANY_RECIPIENTS,
           "the recipient addresses have "
               + bytes

@@ -6,7 +6,7 @@ import io.mailraft.api.suppression.SuppressionCsvWriter;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.security.account.Account;
@@ -139,7 +139,7 @@ public final class SuppressionAccess {
    *
    * @param trusted whether the listener trusts all of its clients
    */
-  public static String source(HttpCall exchange, boolean trusted) throws JsonInputException {
+  public static String source(HttpCall exchange, boolean trusted) throws InputException {
     String source = "API client " + ApiClient.of(exchange, trusted).describe();
     return source.substring(0, Math.min(source.length(), SuppressionList.TEXT_CHARS_MAX));
   }

@@ -20,7 +20,7 @@
  *
  * <h2>Failure</h2>
  *
- * Invalid messages throw {@code JsonInputException}. Exceptions of the queue are passed on.
+ * Invalid messages throw {@code InputException}. Exceptions of the queue are passed on.
  *
  * <h2>Security</h2>
  *

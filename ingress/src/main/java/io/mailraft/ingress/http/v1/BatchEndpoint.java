@@ -11,7 +11,7 @@ import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.json.JsonTree;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
@@ -59,7 +59,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
     /**
      * Returns whether no message may be sent if one is invalid.
      *
-     * @throws JsonInputException if the batch is too large
+     * @throws InputException if the batch is too large
      */
     boolean allOrNone(HttpCall exchange, int messages) throws IOException;
 
@@ -170,9 +170,9 @@ public final class BatchEndpoint implements BlockingCalls.Call {
     }
   }
 
-  private static JsonInputException tooLarge() {
-    return new JsonInputException(
-        JsonInputException.Fault.TOO_LARGE,
+  private static InputException tooLarge() {
+    return new InputException(
+        InputException.Fault.TOO_LARGE,
         "the batch is larger than " + BODY_BYTES_MAX + " bytes; split it");
   }
 

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -83,7 +83,7 @@ final class BatchReader {
   /**
    * Finds the parts of a complete document.
    *
-   * @throws JsonInputException if the document is not a batch
+   * @throws InputException if the document is not a batch
    */
   static Parts read(InputStream text) throws IOException {
     PushbackInputStream document = new PushbackInputStream(text, BYTE_ORDER_MARK.length);
@@ -99,7 +99,7 @@ final class BatchReader {
       return new Parts(reader.template, reader.messages);
     } catch (JsonProcessingException e) {
       String message = String.valueOf(e.getOriginalMessage());
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT,
           "the body is not valid JSON: " + message.lines().findFirst().orElse(""),
           e);
@@ -113,7 +113,7 @@ final class BatchReader {
       return;
     }
     if (parser.currentToken() != JsonToken.START_OBJECT) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT,
           "the body is not a batch; it must be a list of messages, or an object such as"
               + " {\"messages\": [...]}");
@@ -134,9 +134,9 @@ final class BatchReader {
         }
         default -> {
           String name =
-              JsonInputException.quoted(
+              InputException.quoted(
                   new String(field.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8));
-          throw JsonInputException.field(
+          throw InputException.field(
               name.substring(1, name.length() - 1),
               "unknown field; a batch has the fields template and messages");
         }
@@ -144,32 +144,32 @@ final class BatchReader {
     }
     end();
     if (!hasMessages) {
-      throw JsonInputException.field("messages", "is missing");
+      throw InputException.field("messages", "is missing");
     }
   }
 
   private void end() throws IOException {
     if (parser.nextToken() != null) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT,
           "the body is not valid JSON: unexpected content after the document");
     }
   }
 
-  private static void checkDuplicate(String field, boolean present) throws JsonInputException {
+  private static void checkDuplicate(String field, boolean present) throws InputException {
     if (present) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_CONTENT, "the body is not valid JSON: duplicate field '" + field + "'");
     }
   }
 
   private void messages() throws IOException {
     if (parser.currentToken() != JsonToken.START_ARRAY) {
-      throw JsonInputException.field("messages", "must be a list of messages");
+      throw InputException.field("messages", "must be a list of messages");
     }
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (messages.size() == BatchEndpoint.MESSAGES_MAX) {
-        throw JsonInputException.field(
+        throw InputException.field(
             "messages",
             "has more than " + BatchEndpoint.MESSAGES_MAX + " messages; split the batch");
       }
@@ -179,7 +179,7 @@ final class BatchReader {
 
   private Item object(String path) throws IOException {
     if (parser.currentToken() != JsonToken.START_OBJECT) {
-      throw JsonInputException.field(path, "must be an object");
+      throw InputException.field(path, "must be an object");
     }
     int start = tokenOffset();
     boolean hasData = false;

@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.v1;
 
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.RequestKey;
 import java.util.Optional;
 
@@ -20,10 +20,10 @@ public record IdempotencyKeyHeader(String account, String key) {
   /**
    * Reads the key from the request header.
    *
-   * @throws JsonInputException if the key is invalid
+   * @throws InputException if the key is invalid
    */
   public static Optional<IdempotencyKeyHeader> of(HttpCall exchange, ApiClient apiClient)
-      throws JsonInputException {
+      throws InputException {
     Optional<String> key = exchange.header(HEADER);
     if (key.isEmpty()) {
       return Optional.empty();
@@ -32,7 +32,7 @@ public record IdempotencyKeyHeader(String account, String key) {
     if (text.isEmpty()
         || text.length() > CHARS_MAX
         || !text.chars().allMatch(c -> c >= ' ' && c <= '~')) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_PARAMETER,
           HEADER + ": must be 1 to " + CHARS_MAX + " printable ASCII characters");
     }

@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.v1;
 import com.samskivert.mustache.Mustache;
 import com.samskivert.mustache.MustacheException;
 import com.samskivert.mustache.Template;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.Writer;
 import java.util.Map;
 
@@ -55,18 +55,18 @@ final class MergeTemplate {
    * @param path JSON path of the template in the request
    * @param html whether values are escaped for HTML
    * @param budget budget that all templates of the message share
-   * @throws JsonInputException if the template is invalid
+   * @throws InputException if the template is invalid
    */
   MergeTemplate(String path, String text, boolean html, TemplateBudget budget)
-      throws JsonInputException {
+      throws InputException {
     this.path = path;
     this.budget = budget;
     if (text.length() > TEMPLATE_CHARS_MAX) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path, "the template is longer than " + TEMPLATE_CHARS_MAX + " characters");
     }
     if (countTags(FORBIDDEN, text) > 0) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path,
           "the template contains {{>, {{< or {{=; partials and other delimiters are not supported");
     }
@@ -84,10 +84,9 @@ final class MergeTemplate {
     }
   }
 
-  private void checkCount(int max, String what, String kinds, String text)
-      throws JsonInputException {
+  private void checkCount(int max, String what, String kinds, String text) throws InputException {
     if (countTags(kinds, text) > max) {
-      throw JsonInputException.field(path, "the template has more than " + max + " " + what);
+      throw InputException.field(path, "the template has more than " + max + " " + what);
     }
   }
 
@@ -108,9 +107,9 @@ final class MergeTemplate {
   /**
    * Merges the data into the template.
    *
-   * @throws JsonInputException if merging fails or the output is too large
+   * @throws InputException if merging fails or the output is too large
    */
-  String merge(Map<String, Object> data) throws JsonInputException {
+  String merge(Map<String, Object> data) throws InputException {
     BoundedWriter out = new BoundedWriter();
     budget.beginTemplate(comments);
     try {
@@ -128,14 +127,13 @@ final class MergeTemplate {
     return new MustacheException("a tag has no name", cause);
   }
 
-  private JsonInputException invalid(MustacheException e) {
+  private InputException invalid(MustacheException e) {
     String why =
         budget.isExhausted()
             ? "it needs more than " + TemplateBudget.STEPS_MAX + " steps"
             : String.valueOf(e.getMessage()).lines().findFirst().orElse("");
-    JsonInputException invalid =
-        JsonInputException.field(
-            path, "the template cannot be merged: " + JsonInputException.quoted(why));
+    InputException invalid =
+        InputException.field(path, "the template cannot be merged: " + InputException.quoted(why));
     invalid.initCause(e);
     return invalid;
   }

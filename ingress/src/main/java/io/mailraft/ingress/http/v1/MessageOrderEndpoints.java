@@ -11,7 +11,7 @@ import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
@@ -118,7 +118,7 @@ public final class MessageOrderEndpoints {
     }
   }
 
-  private String client(HttpCall exchange) throws JsonInputException {
+  private String client(HttpCall exchange) throws InputException {
     return ApiClient.of(exchange, context.trusted()).describe();
   }
 
@@ -148,8 +148,8 @@ public final class MessageOrderEndpoints {
         SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(exchange.body(), spool, heap, BODY_BYTES_MAX)) {
       if (reader.next() != JsonToken.START_OBJECT) {
-        throw new JsonInputException(
-            JsonInputException.Fault.INVALID_CONTENT,
+        throw new InputException(
+            InputException.Fault.INVALID_CONTENT,
             "the body must be an object such as {\"sendAt\": \"2026-01-31T08:00:00Z\"}");
       }
       while (reader.next() != JsonToken.END_OBJECT) {
@@ -164,7 +164,7 @@ public final class MessageOrderEndpoints {
     }
     Instant given =
         sendAt.orElseThrow(
-            () -> JsonInputException.field("sendAt", "is missing; example: 2026-01-31T08:00:00Z"));
+            () -> InputException.field("sendAt", "is missing; example: 2026-01-31T08:00:00Z"));
     return given.isBefore(now) ? now : given;
   }
 

@@ -2,7 +2,7 @@ package io.mailraft.ingress.http.v1;
 
 import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.RequestKey;
 import java.time.Instant;
 import java.util.Optional;
@@ -15,7 +15,7 @@ public interface OptionsReader extends MessageDraftReader.Extras {
   /**
    * Returns the options after the whole message was read.
    *
-   * @throws JsonInputException if they contradict each other
+   * @throws InputException if they contradict each other
    */
-  SubmissionOptions options(Optional<RequestKey> key) throws JsonInputException;
+  SubmissionOptions options(Optional<RequestKey> key) throws InputException;
 }

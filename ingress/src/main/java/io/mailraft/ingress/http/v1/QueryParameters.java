@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.v1;
 
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.MessageHistory;
 import java.util.List;
 import java.util.Optional;
@@ -28,9 +28,9 @@ public final class QueryParameters {
    * Returns the parameters of a request.
    *
    * @param names parameters of the call
-   * @throws JsonInputException if the request has another parameter, or one of them twice
+   * @throws InputException if the request has another parameter, or one of them twice
    */
-  public static QueryParameters of(HttpCall exchange, String... names) throws JsonInputException {
+  public static QueryParameters of(HttpCall exchange, String... names) throws InputException {
     return of(exchange, List.of(names), List.of());
   }
 
@@ -39,16 +39,16 @@ public final class QueryParameters {
    *
    * @param names parameters of the call
    * @param olderNames names of earlier releases, which are accepted but not recommended
-   * @throws JsonInputException if the request has another parameter, or one of them twice
+   * @throws InputException if the request has another parameter, or one of them twice
    */
   public static QueryParameters of(HttpCall exchange, List<String> names, List<String> olderNames)
-      throws JsonInputException {
+      throws InputException {
     for (String name : exchange.queryNames()) {
       if (!names.contains(name) && !olderNames.contains(name)) {
-        throw new JsonInputException(
+        throw new InputException(
             Fault.INVALID_PARAMETER,
             "unknown query parameter "
-                + JsonInputException.quoted(name)
+                + InputException.quoted(name)
                 + (names.isEmpty()
                     ? "; this call has no query parameters"
                     : "; this call has " + String.join(", ", names)));
@@ -61,7 +61,7 @@ public final class QueryParameters {
   }
 
   /** Returns a parameter; empty if it is missing or has no value. */
-  public Optional<String> text(String name) throws JsonInputException {
+  public Optional<String> text(String name) throws InputException {
     return given(name).filter(value -> !value.isEmpty());
   }
 
@@ -69,7 +69,7 @@ public final class QueryParameters {
    * Returns a parameter that selects messages. It must have a value, because a search without it
    * would return all messages.
    */
-  public Optional<String> filter(String name) throws JsonInputException {
+  public Optional<String> filter(String name) throws InputException {
     Optional<String> value = given(name);
     if (value.isPresent() && value.get().isBlank()) {
       throw invalid(name, "has no value; omit it to search for all");
@@ -77,7 +77,7 @@ public final class QueryParameters {
     return value;
   }
 
-  private Optional<String> given(String name) throws JsonInputException {
+  private Optional<String> given(String name) throws InputException {
     Optional<String> value = exchange.query(name);
     if (value.isPresent() && value.get().length() > VALUE_MAX) {
       throw invalid(name, "is longer than " + VALUE_MAX + " characters");
@@ -86,7 +86,7 @@ public final class QueryParameters {
   }
 
   /** Returns the size of a page, by default 100. */
-  public int limit() throws JsonInputException {
+  public int limit() throws InputException {
     Optional<String> text = text("limit");
     if (text.isEmpty()) {
       return LIMIT_DEFAULT;
@@ -99,12 +99,12 @@ public final class QueryParameters {
   }
 
   /** Returns an exception for an invalid value. */
-  public static JsonInputException invalid(String name, String problem) {
-    return new JsonInputException(Fault.INVALID_PARAMETER, name + " " + problem);
+  public static InputException invalid(String name, String problem) {
+    return new InputException(Fault.INVALID_PARAMETER, name + " " + problem);
   }
 
   /** Returns an exception for an invalid value. */
-  public static JsonInputException invalid(String name, String problem, RuntimeException cause) {
-    return new JsonInputException(Fault.INVALID_PARAMETER, name + " " + problem, cause);
+  public static InputException invalid(String name, String problem, RuntimeException cause) {
+    return new InputException(Fault.INVALID_PARAMETER, name + " " + problem, cause);
   }
 }

@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.v1;
 import io.mailraft.config.value.Durations;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.IncomingMessage;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -34,9 +34,9 @@ public final class SendAt {
               ? Durations.parse(text)
               : Duration.between(now, OffsetDateTime.parse(text).toInstant());
     } catch (DateTimeException e) {
-      JsonInputException invalid =
+      InputException invalid =
           reader.invalid(
-              JsonInputException.quoted(text)
+              InputException.quoted(text)
                   + " is neither a time such as 2026-01-31T08:00:00Z (RFC 3339) nor a duration such"
                   + " as 10m");
       invalid.initCause(e);

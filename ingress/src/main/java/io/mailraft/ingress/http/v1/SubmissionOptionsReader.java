@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.RequestKey;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -120,7 +120,7 @@ final class SubmissionOptionsReader implements OptionsReader {
             "a tag must have 1 to " + SubmissionOptions.TAG_CHARS_MAX + " visible characters");
       }
       if (tags.contains(tag)) {
-        throw reader.invalid("duplicate tag " + JsonInputException.quoted(tag));
+        throw reader.invalid("duplicate tag " + InputException.quoted(tag));
       }
       if (tags.size() == SubmissionOptions.TAGS_MAX) {
         throw reader.invalid("a message can have at most " + SubmissionOptions.TAGS_MAX + " tags");
@@ -152,14 +152,14 @@ final class SubmissionOptionsReader implements OptionsReader {
       throw tooLarge(path);
     }
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text.toString())) {
-      throw JsonInputException.field(
+      throw InputException.field(
           path, "contains an unpaired surrogate, which is not valid Unicode");
     }
     metadata = text.toString().equals("{}") ? "" : text.toString();
   }
 
-  private static JsonInputException tooLarge(String path) {
-    return JsonInputException.field(path, "is larger than " + METADATA_BYTES_MAX + " bytes");
+  private static InputException tooLarge(String path) {
+    return InputException.field(path, "is larger than " + METADATA_BYTES_MAX + " bytes");
   }
 
   /** Copies the current token. Returns the change of the nesting depth. */
@@ -193,7 +193,7 @@ final class SubmissionOptionsReader implements OptionsReader {
       throw reader.invalid("this client may not choose the zone; see http.trustRouting");
     }
     if (!zones.get().contains(name)) {
-      throw reader.invalid("unknown zone " + JsonInputException.quoted(name));
+      throw reader.invalid("unknown zone " + InputException.quoted(name));
     }
     zone = Optional.of(name);
   }
@@ -204,9 +204,9 @@ final class SubmissionOptionsReader implements OptionsReader {
   }
 
   @Override
-  public SubmissionOptions options(Optional<RequestKey> key) throws JsonInputException {
+  public SubmissionOptions options(Optional<RequestKey> key) throws InputException {
     if (sendAt.isPresent() && deliverBy.filter(by -> !by.isAfter(sendAt.get())).isPresent()) {
-      throw JsonInputException.field("deliverBy", "must be later than sendAt");
+      throw InputException.field("deliverBy", "must be later than sendAt");
     }
     long millis =
         sendAt.filter(context.clock().instant()::isBefore).map(Instant::toEpochMilli).orElse(0L);

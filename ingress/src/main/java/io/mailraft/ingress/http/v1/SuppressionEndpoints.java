@@ -14,8 +14,8 @@ import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
@@ -98,19 +98,19 @@ final class SuppressionEndpoints {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
-          "no entry of the suppression list applies to " + JsonInputException.quoted(address));
+          "no entry of the suppression list applies to " + InputException.quoted(address));
     }
     write(exchange, new SuppressionList.Page(entries, ""));
   }
 
   private List<SuppressionEntry> covering(String address, Optional<String> account)
-      throws JsonInputException {
+      throws InputException {
     SuppressionList list = access.list();
     return (account.isPresent() ? list.covering(address, account.get()) : list.covering(address))
         .orElseThrow(() -> QueryParameters.invalid("address", "must be an address or a domain"));
   }
 
-  private String cursor(QueryParameters parameters) throws JsonInputException {
+  private String cursor(QueryParameters parameters) throws InputException {
     try {
       return parameters.text("cursor").map(access.cursors()::decrypt).orElse("");
     } catch (IllegalArgumentException e) {
@@ -147,7 +147,7 @@ final class SuppressionEndpoints {
         SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(exchange.body(), spool, heap, BODY_BYTES_MAX)) {
       if (reader.next() != JsonToken.START_OBJECT) {
-        throw new JsonInputException(
+        throw new InputException(
             Fault.INVALID_CONTENT,
             "the body must be an object such as {\"address\": \"a@b.example\"}");
       }
@@ -181,21 +181,21 @@ final class SuppressionEndpoints {
     exchange.json(HttpStatus.OK, json -> write(json, stored.toProto()));
   }
 
-  private static long millis(JsonReader reader, String text) throws JsonInputException {
+  private static long millis(JsonReader reader, String text) throws InputException {
     try {
       return SuppressionCsvReader.millis(text);
     } catch (DateTimeException e) {
-      JsonInputException invalid = reader.invalid("is not a time such as 2026-01-31T08:00:00Z");
+      InputException invalid = reader.invalid("is not a time such as 2026-01-31T08:00:00Z");
       invalid.initCause(e);
       throw invalid;
     }
   }
 
   private static void refuseInvalid(SuppressionList.Changed changed, String field, String value)
-      throws JsonInputException {
+      throws InputException {
     if (!changed.problems().isEmpty()) {
-      throw JsonInputException.field(
-          field, JsonInputException.quoted(value) + " " + changed.problems().get(0));
+      throw InputException.field(
+          field, InputException.quoted(value) + " " + changed.problems().get(0));
     }
   }
 
@@ -216,7 +216,7 @@ final class SuppressionEndpoints {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
-          JsonInputException.quoted(address)
+          InputException.quoted(address)
               + " is not on the suppression list "
               + (account.isEmpty() ? "for all mail" : "of account " + account));
     }
@@ -307,7 +307,7 @@ final class SuppressionEndpoints {
         lines = csv.next(BATCH);
       }
     } catch (InvalidCsvException e) {
-      throw new JsonInputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
+      throw new InputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
     }
     exchange.json(HttpStatus.OK, result::write);
   }
@@ -355,7 +355,7 @@ final class SuppressionEndpoints {
       if (problems.size() < PROBLEMS_MAX) {
         problems.add(
             Map.entry(
-                line.line(), JsonInputException.quoted(line.entry().getAddress()) + " " + problem));
+                line.line(), InputException.quoted(line.entry().getAddress()) + " " + problem));
       }
     }
 

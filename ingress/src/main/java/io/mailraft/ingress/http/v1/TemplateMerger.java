@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.v1;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.mailraft.ingress.json.JsonTree;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.LinkedHashMap;
@@ -35,7 +35,7 @@ final class TemplateMerger {
    * @param template fields of all messages of the batch
    * @param item fields of this message, which override those of the template, and {@code data}
    * @param out receiver of the merged JSON
-   * @throws JsonInputException if a template is invalid
+   * @throws InputException if a template is invalid
    */
   static void merge(JsonTree.Fields template, JsonTree.Fields item, OutputStream out)
       throws IOException {
@@ -51,7 +51,7 @@ final class TemplateMerger {
               JsonTree.Numeral _,
               JsonTree.Truth _,
               JsonTree.Null _ ->
-              throw JsonInputException.field(BatchEndpoint.DATA, "must be an object");
+              throw InputException.field(BatchEndpoint.DATA, "must be an object");
         };
     TemplateBudget budget = new TemplateBudget();
     try (JsonGenerator json = JSON.createGenerator(out)) {
@@ -104,10 +104,10 @@ final class TemplateMerger {
   }
 
   /** Rejects encoded content, which would be sent without merging. */
-  private static void checkText(String name, Map<String, JsonTree> part) throws JsonInputException {
+  private static void checkText(String name, Map<String, JsonTree> part) throws InputException {
     if (part.get("encoding") instanceof JsonTree.Text(String coding)
         && !TEXT_CODINGS.contains(coding.strip().toLowerCase(Locale.ROOT))) {
-      throw JsonInputException.field(
+      throw InputException.field(
           name + ".encoding", "the content of a template must be text; use utf-8");
     }
   }

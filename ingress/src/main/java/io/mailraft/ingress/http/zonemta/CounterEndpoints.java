@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.EmailAddresses;
 import java.io.IOException;
@@ -41,10 +41,9 @@ final class CounterEndpoints {
         EmailAddresses.domain(parameter)
             .orElseThrow(
                 () ->
-                    new JsonInputException(
+                    new InputException(
                         Fault.INVALID_PARAMETER,
-                        JsonInputException.quoted(parameter)
-                            + " is not a domain such as example.com"));
+                        InputException.quoted(parameter) + " is not a domain such as example.com"));
     counter(exchange, access.domain(exchange, domain));
   }
 

@@ -4,7 +4,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.query.QueueBrowser;
@@ -47,7 +47,7 @@ final class MessageLookup {
         HttpStatus.NOT_FOUND,
         "NotFound",
         "open message "
-            + JsonInputException.quoted(id)
+            + InputException.quoted(id)
             + " not found: the id is unknown, or all deliveries are finished");
   }
 }

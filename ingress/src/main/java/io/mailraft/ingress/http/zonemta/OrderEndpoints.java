@@ -7,7 +7,7 @@ import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.model.QueueException;
@@ -80,8 +80,8 @@ final class OrderEndpoints {
         HttpStatus.NOT_FOUND,
         "NotFound",
         "message "
-            + JsonInputException.quoted(exchange.path("id"))
+            + InputException.quoted(exchange.path("id"))
             + " has no open delivery "
-            + JsonInputException.quoted(exchange.path("seq")));
+            + InputException.quoted(exchange.path("seq")));
   }
 }

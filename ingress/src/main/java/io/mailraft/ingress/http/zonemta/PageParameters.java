@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.zonemta;
 
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.QueueBrowser;
 import java.util.Optional;
 
@@ -14,9 +14,9 @@ final class PageParameters {
   /**
    * Returns the parameter {@code limit}, 1 to 1000. The default is 1000.
    *
-   * @throws JsonInputException if the parameter is invalid
+   * @throws InputException if the parameter is invalid
    */
-  static int limit(HttpCall exchange) throws JsonInputException {
+  static int limit(HttpCall exchange) throws InputException {
     Optional<String> parameter = exchange.query("limit");
     if (parameter.isEmpty()) {
       return QueueBrowser.PAGE_MAX;
@@ -24,7 +24,7 @@ final class PageParameters {
     boolean number = TextForm.digits(4).matches(parameter.get());
     int limit = number ? Integer.parseInt(parameter.get()) : 0;
     if (limit < 1 || limit > QueueBrowser.PAGE_MAX) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_PARAMETER, "limit: must be a number from 1 to " + QueueBrowser.PAGE_MAX);
     }
     return limit;

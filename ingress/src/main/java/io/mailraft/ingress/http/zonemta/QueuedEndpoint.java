@@ -7,8 +7,8 @@ import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.DeliveryPage;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.query.QueueBrowser.State;
@@ -35,7 +35,7 @@ final class QueuedEndpoint implements BlockingCalls.Call {
               throw new ApiException(
                   HttpStatus.NOT_FOUND,
                   "NotFound",
-                  "unknown list " + JsonInputException.quoted(type) + "; use active or deferred");
+                  "unknown list " + InputException.quoted(type) + "; use active or deferred");
         };
     String zone = zones.requireKnown(exchange.path("zone"));
     DeliveryPage page = page(exchange, state, zone);
@@ -59,14 +59,14 @@ final class QueuedEndpoint implements BlockingCalls.Call {
         });
   }
 
-  private String position(String start) throws JsonInputException {
+  private String position(String start) throws InputException {
     if (CharMatcher.inRange('0', '9').matchesAllOf(start)) {
       return start;
     }
     try {
       return access.cursors().decrypt(start);
     } catch (IllegalArgumentException e) {
-      throw new JsonInputException(
+      throw new InputException(
           Fault.INVALID_PARAMETER,
           "start: must be a number of rows to skip, or the value of next from the previous page",
           e);
@@ -79,7 +79,7 @@ final class QueuedEndpoint implements BlockingCalls.Call {
     try (LongReads.Read read = access.beginRead(exchange)) {
       return access.browser(exchange, read).page(state, zone, start, limit);
     } catch (IllegalArgumentException e) {
-      throw new JsonInputException(Fault.INVALID_PARAMETER, String.valueOf(e.getMessage()), e);
+      throw new InputException(Fault.INVALID_PARAMETER, String.valueOf(e.getMessage()), e);
     }
   }
 }

@@ -11,8 +11,8 @@ import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.StreamedSubmission;
 import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.ingress.submission.SubmissionOptions;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.spool.HeapReservation;
@@ -57,7 +57,7 @@ final class SendRawEndpoint implements BlockingCalls.Call {
         new StreamedSubmission(context, client, SubmissionOptions.NONE, true, heap)) {
       submission.copy(exchange.body());
       if (submission.isEmpty()) {
-        throw new JsonInputException(Fault.INVALID_CONTENT, "the body is empty");
+        throw new InputException(Fault.INVALID_CONTENT, "the body is empty");
       }
       submission.end();
       MailEnvelope mail = envelope.with(submission.headerLines());

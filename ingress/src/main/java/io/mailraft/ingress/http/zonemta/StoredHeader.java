@@ -1,6 +1,6 @@
 package io.mailraft.ingress.http.zonemta;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderList;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.model.QueueException;
@@ -39,8 +39,7 @@ record StoredHeader(HeaderList lines, long bytes) {
         scan(
             content,
             (chunk, count) -> {
-              JsonInputException.take(
-                  heap, (long) HEAP_PER_BYTE * count, () -> "the header section");
+              InputException.take(heap, (long) HEAP_PER_BYTE * count, () -> "the header section");
               section.write(chunk, 0, count);
             });
     return new StoredHeader(HeaderList.parse(section.toByteArray(), section.size()), bytes);

@@ -10,8 +10,8 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.mail.JsonInputException;
-import io.mailraft.mail.JsonInputException.Fault;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
@@ -80,7 +80,7 @@ final class SuppressionListEndpoints {
         Optional.ofNullable(parameters.get("address"))
             .or(() -> Optional.ofNullable(parameters.get("domain")))
             .orElseThrow(
-                () -> new JsonInputException(Fault.INVALID_FIELD, "No address or domain defined"));
+                () -> new InputException(Fault.INVALID_FIELD, "No address or domain defined"));
     Suppression entry =
         Suppression.newBuilder()
             .setAddress(address)
@@ -89,9 +89,8 @@ final class SuppressionListEndpoints {
             .build();
     SuppressionList.Changed changed = access.add(exchange, List.of(entry));
     if (!changed.problems().isEmpty()) {
-      throw new JsonInputException(
-          Fault.INVALID_FIELD,
-          JsonInputException.quoted(address) + " " + changed.problems().get(0));
+      throw new InputException(
+          Fault.INVALID_FIELD, InputException.quoted(address) + " " + changed.problems().get(0));
     }
     String stored =
         access
@@ -126,9 +125,7 @@ final class SuppressionListEndpoints {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
-          "no entry has the id "
-              + JsonInputException.quoted(id)
-              + "; ids are addresses or domains");
+          "no entry has the id " + InputException.quoted(id) + "; ids are addresses or domains");
     }
     exchange.json(
         HttpStatus.OK,
@@ -162,7 +159,7 @@ final class SuppressionListEndpoints {
         JsonReader reader =
             new JsonReader(new ByteArrayInputStream(body), spool, heap, BODY_BYTES_MAX)) {
       if (reader.next() != JsonToken.START_OBJECT) {
-        throw new JsonInputException(Fault.INVALID_CONTENT, "the body must be a JSON object");
+        throw new InputException(Fault.INVALID_CONTENT, "the body must be a JSON object");
       }
       while (reader.next() != JsonToken.END_OBJECT) {
         String name = reader.name();

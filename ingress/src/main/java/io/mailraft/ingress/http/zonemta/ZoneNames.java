@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.zonemta;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.Router;
 import java.util.Map;
@@ -46,7 +46,7 @@ final class ZoneNames {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
-          "unknown zone " + JsonInputException.quoted(zone) + "; GET /zones lists all zones");
+          "unknown zone " + InputException.quoted(zone) + "; GET /zones lists all zones");
     }
     return zone;
   }

@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.submission;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +56,7 @@ class LineEndNormalizerTest {
   void invalid_content_is_rejected(String text) {
     for (int seed = 0; seed < 10; seed++) {
       Random random = new Random(seed);
-      assertThatThrownBy(() -> normalize(text, random)).isInstanceOf(JsonInputException.class);
+      assertThatThrownBy(() -> normalize(text, random)).isInstanceOf(InputException.class);
     }
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.testkit.cluster.Await;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -51,7 +51,7 @@ class BatchReaderTest {
   @Test
   void unknown_fields_are_reported_by_name() {
     assertThatThrownBy(() -> read("{\"m\u00e9ssages\": []}".getBytes(StandardCharsets.UTF_8)))
-        .isInstanceOf(JsonInputException.class)
+        .isInstanceOf(InputException.class)
         .hasMessageContaining("m\u00e9ssages: unknown field; a batch has");
   }
 
@@ -65,7 +65,7 @@ class BatchReaderTest {
 
     ByteArrayInputStream number =
         new ByteArrayInputStream(("[{\"a\": " + digits + "}]").getBytes(StandardCharsets.UTF_8));
-    assertThatThrownBy(() -> BatchReader.read(number)).isInstanceOf(JsonInputException.class);
+    assertThatThrownBy(() -> BatchReader.read(number)).isInstanceOf(InputException.class);
     assertThat(number.available()).isGreaterThan(3 << 20);
   }
 

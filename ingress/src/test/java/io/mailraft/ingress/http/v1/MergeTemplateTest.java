@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.v1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.testkit.ThreadCost;
 import java.time.Duration;
 import java.util.Collections;
@@ -53,7 +53,7 @@ class MergeTemplateTest {
     return least;
   }
 
-  private static String merge(String text, Map<String, Object> data) throws JsonInputException {
+  private static String merge(String text, Map<String, Object> data) throws InputException {
     return new MergeTemplate("text", text, false, new TemplateBudget()).merge(data);
   }
 }

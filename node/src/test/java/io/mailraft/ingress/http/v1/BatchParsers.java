@@ -10,7 +10,7 @@ import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.json.JsonTree;
 import io.mailraft.ingress.smtp.SmtpParsers;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.Spool;
@@ -48,7 +48,7 @@ public final class BatchParsers {
     return BatchReader.read(new ByteArrayInputStream(json));
   }
 
-  public static Object template(String text) throws JsonInputException {
+  public static Object template(String text) throws InputException {
     return new MergeTemplate("html", text, true, new TemplateBudget()).merge(DATA);
   }
 

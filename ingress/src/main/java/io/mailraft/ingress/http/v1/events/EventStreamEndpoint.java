@@ -9,7 +9,7 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.MessageHistory;
@@ -108,14 +108,14 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
    * of the log.
    */
   private static EventCursor startCursor(HttpCall exchange, MessageHistory history)
-      throws JsonInputException {
+      throws InputException {
     Optional<String> lastEventId = exchange.header("last-event-id").filter(text -> !text.isEmpty());
     Optional<String> after = QueryParameters.of(exchange, "after").text("after");
     try {
       return lastEventId.or(() -> after).map(EventCursor::parse).orElseGet(history::now);
     } catch (IllegalArgumentException e) {
-      throw new JsonInputException(
-          JsonInputException.Fault.INVALID_PARAMETER,
+      throw new InputException(
+          InputException.Fault.INVALID_PARAMETER,
           (lastEventId.isPresent() ? "Last-Event-ID: " : "after: ") + e.getMessage(),
           e);
     }

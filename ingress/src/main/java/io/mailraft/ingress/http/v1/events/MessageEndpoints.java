@@ -8,7 +8,7 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.EventPage;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
@@ -75,7 +75,7 @@ final class MessageEndpoints {
 
   private static EventPage page(
       MessageSummary message, QueryParameters parameters, MessageHistory history)
-      throws JsonInputException {
+      throws InputException {
     int limit = parameters.limit();
     String cursor = parameters.text("cursor").orElse("");
     try {

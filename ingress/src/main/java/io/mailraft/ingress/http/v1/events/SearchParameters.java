@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.v1.events;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.CursorCipher;
 import io.mailraft.ingress.http.v1.QueryParameters;
-import io.mailraft.mail.JsonInputException;
+import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.query.MessageQuery.State;
@@ -40,18 +40,18 @@ final class SearchParameters {
   private final QueryParameters parameters;
 
   /**
-   * @throws JsonInputException if the request has an unknown parameter
+   * @throws InputException if the request has an unknown parameter
    */
-  SearchParameters(HttpCall exchange) throws JsonInputException {
+  SearchParameters(HttpCall exchange) throws InputException {
     this.parameters = QueryParameters.of(exchange, NAMES, OLDER_NAMES);
   }
 
-  int limit() throws JsonInputException {
+  int limit() throws InputException {
     return parameters.limit();
   }
 
   /** Returns the position at which a search continues. */
-  Optional<MessageId> cursor(CursorCipher cursors) throws JsonInputException {
+  Optional<MessageId> cursor(CursorCipher cursors) throws InputException {
     Optional<String> text = parameters.text("cursor");
     try {
       return text.map(cursors::decrypt).map(MessageId::parse);
@@ -61,7 +61,7 @@ final class SearchParameters {
     }
   }
 
-  MessageQuery query() throws JsonInputException {
+  MessageQuery query() throws InputException {
     return new MessageQuery(
         recipient(),
         sender(),
@@ -73,7 +73,7 @@ final class SearchParameters {
         time("before", "to", MessageQuery.MILLIS_END));
   }
 
-  private Optional<String> recipient() throws JsonInputException {
+  private Optional<String> recipient() throws InputException {
     Optional<String> recipient = parameters.filter("recipient");
     if (recipient.isPresent() && recipient.get().indexOf('@') < 0) {
       String domain = recipient.get().indexOf('.') > 0 ? recipient.get() : "example.net";
@@ -84,7 +84,7 @@ final class SearchParameters {
     return recipient;
   }
 
-  private Optional<String> sender() throws JsonInputException {
+  private Optional<String> sender() throws InputException {
     Optional<String> sender = parameters.filter("sender");
     if (sender.isPresent() && sender.get().equals(NULL_SENDER)) {
       return Optional.of("");
@@ -96,7 +96,7 @@ final class SearchParameters {
     return sender;
   }
 
-  private List<String> subjectWords() throws JsonInputException {
+  private List<String> subjectWords() throws InputException {
     Optional<String> subject = parameters.filter("subject");
     List<String> words = subject.map(SubjectWords::words).orElse(List.of());
     if (subject.isPresent() && words.isEmpty()) {
@@ -106,7 +106,7 @@ final class SearchParameters {
     return words;
   }
 
-  private Optional<State> state() throws JsonInputException {
+  private Optional<State> state() throws InputException {
     Optional<String> text = parameters.filter("state");
     for (State state : State.values()) {
       if (text.filter(name(state)::equals).isPresent()) {
@@ -128,7 +128,7 @@ final class SearchParameters {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  private long time(String name, String olderName, long missing) throws JsonInputException {
+  private long time(String name, String olderName, long missing) throws InputException {
     Optional<String> value = parameters.filter(name);
     Optional<String> older = parameters.filter(olderName);
     if (value.isPresent() && older.isPresent()) {

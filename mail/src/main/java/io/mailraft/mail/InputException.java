@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  * Input of a client that is invalid, too large, or cannot be processed now. The message is for the
  * client and says what is valid.
  */
-public final class JsonInputException extends IOException {
+public final class InputException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private static final int SHOWN_CHARS_MAX = 60;
@@ -48,17 +48,17 @@ public final class JsonInputException extends IOException {
   private final Fault fault;
   private final String path;
 
-  public JsonInputException(Fault fault, String message) {
+  public InputException(Fault fault, String message) {
     this(fault, message, "");
   }
 
-  private JsonInputException(Fault fault, String message, String path) {
+  private InputException(Fault fault, String message, String path) {
     super(message);
     this.fault = fault;
     this.path = path;
   }
 
-  public JsonInputException(Fault fault, String message, Throwable cause) {
+  public InputException(Fault fault, String message, Throwable cause) {
     super(message, cause);
     this.fault = fault;
     this.path = "";
@@ -70,30 +70,30 @@ public final class JsonInputException extends IOException {
    * @param path JSON path of the field
    * @param problem description of the problem
    */
-  public static JsonInputException field(String path, String problem) {
-    return new JsonInputException(Fault.INVALID_FIELD, path + ": " + problem, path);
+  public static InputException field(String path, String problem) {
+    return new InputException(Fault.INVALID_FIELD, path + ": " + problem, path);
   }
 
   /**
    * Reserves heap for input.
    *
    * @param path part of the input, for the error message
-   * @throws JsonInputException if the heap is not available now, or the input exceeds its limit
+   * @throws InputException if the heap is not available now, or the input exceeds its limit
    */
   public static void take(HeapReservation heap, long bytes, Supplier<String> path)
-      throws JsonInputException {
+      throws InputException {
     switch (heap.take(bytes)) {
       case TAKEN -> {}
       case NOT_NOW ->
-          throw new JsonInputException(
+          throw new InputException(
               Fault.BUSY, "the memory for requests is in use; try again later");
       case NEVER -> throw tooLarge(path.get());
     }
   }
 
   /** Returns an exception for input that exceeds its limit at a path. */
-  public static JsonInputException tooLarge(String path) {
-    return new JsonInputException(
+  public static InputException tooLarge(String path) {
+    return new InputException(
         Fault.TOO_LARGE,
         path + ": the memory limit of a request is exceeded here; send a smaller message");
   }
