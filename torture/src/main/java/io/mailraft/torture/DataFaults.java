@@ -60,7 +60,7 @@ public final class DataFaults {
 
     @Override
     public void heal(List<NodeProcess> nodes) {
-      // Recovery restarts these nodes after all others.
+      // RoundRecovery restarts these nodes after all others.
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class DataFaults {
 
     @Override
     public void heal(List<NodeProcess> nodes) {
-      // Recovery repairs these nodes.
+      // RoundRecovery repairs these nodes.
     }
 
     @Override

@@ -2,9 +2,9 @@ package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ExitCodes;
-import io.mailraft.torture.check.Finding;
 import io.mailraft.torture.check.LeadershipMonitor;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;
@@ -38,7 +38,7 @@ final class FaultRunner {
       boolean mayExitLater,
       Map<String, DataLoss> lost,
       DisruptionLog.Disruption disruption,
-      List<Finding> findings) {}
+      List<CheckFailure> findings) {}
 
   private final LocalCluster cluster;
   private final Map<FaultKind, FaultInjector> injectors;
@@ -77,7 +77,7 @@ final class FaultRunner {
     FaultInjector injector =
         Optional.ofNullable(injectors.get(fault))
             .orElseThrow(() -> new IllegalStateException("fault not possible: " + fault.label()));
-    List<Finding> findings = new ArrayList<>();
+    List<CheckFailure> findings = new ArrayList<>();
     List<NodeProcess> targets = new ArrayList<>();
     for (NodeProcess node : selected) {
       unexpectedExit(node, Set.of()).ifPresentOrElse(findings::add, () -> targets.add(node));
@@ -105,7 +105,7 @@ final class FaultRunner {
   }
 
   /** Returns a finding if a member has exited unexpectedly. Other nodes need not run. */
-  private Optional<Finding> unexpectedExit(NodeProcess node, Set<Integer> expected) {
+  private Optional<CheckFailure> unexpectedExit(NodeProcess node, Set<Integer> expected) {
     return cluster.nodes().contains(node) ? ExitCodes.unexpected(node, expected) : Optional.empty();
   }
 

@@ -7,8 +7,8 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.ExitCodes;
-import io.mailraft.torture.check.Finding;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.plan.FaultKind;
 import java.io.IOException;
@@ -69,7 +69,7 @@ final class MembershipChanges {
   /** Nodes whose process was started after their join. Used by one thread for each node. */
   private final Set<String> started = ConcurrentHashMap.newKeySet();
 
-  private final Set<Finding> findings = ConcurrentHashMap.newKeySet();
+  private final Set<CheckFailure> findings = ConcurrentHashMap.newKeySet();
 
   /**
    * @param timeout timeout of each change during the recovery
@@ -126,12 +126,12 @@ final class MembershipChanges {
    * @return a finding for each change that is not complete after the timeout, and for each node
    *     that behaves unlike a removed or a new one
    */
-  List<Finding> complete() throws IOException, InterruptedException {
+  List<CheckFailure> complete() throws IOException, InterruptedException {
     for (Map.Entry<String, Deque<Step>> change : open.entrySet()) {
       complete(cluster.node(change.getKey()), change.getValue());
     }
     open.clear();
-    List<Finding> found = List.copyOf(findings);
+    List<CheckFailure> found = List.copyOf(findings);
     findings.clear();
     return found;
   }
@@ -145,7 +145,7 @@ final class MembershipChanges {
         steps.remove();
       } else if (System.nanoTime() - end >= 0) {
         findings.add(
-            new Finding(
+            new CheckFailure(
                 Check.MEMBERS,
                 "change of %s not complete after %d s: %s"
                     .formatted(node.id(), timeout.toSeconds(), obstacle.get())));
@@ -189,7 +189,7 @@ final class MembershipChanges {
 
   /** Waits until the node is a voter in all groups. */
   private Optional<String> awaitActive(NodeProcess node) throws InterruptedException {
-    Optional<Finding> exited = ExitCodes.unexpected(node, Set.of());
+    Optional<CheckFailure> exited = ExitCodes.unexpected(node, Set.of());
     if (exited.isPresent()) {
       findings.add(exited.get());
       return Optional.empty();
@@ -244,7 +244,7 @@ final class MembershipChanges {
     }
     if (!result.isEmpty()) {
       findings.add(
-          new Finding(
+          new CheckFailure(
               Check.MEMBERS,
               "%s %s %s; expected status %d; see %s"
                   .formatted(node.id(), result, when, expected, node.errorLog())));

@@ -5,8 +5,8 @@ import io.mailraft.api.client.UnreachableException;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.ExitCodes;
-import io.mailraft.torture.check.Finding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -52,13 +52,13 @@ final class NodeRepair {
   }
 
   /** Repairs and starts the node. Does not wait until the node is ready. */
-  List<Finding> repair(NodeProcess node, DataLoss dataLoss)
+  List<CheckFailure> repair(NodeProcess node, DataLoss dataLoss)
       throws IOException, InterruptedException {
-    List<Finding> findings = new ArrayList<>();
+    List<CheckFailure> findings = new ArrayList<>();
     node.kill();
     if (!EXPECTED_EXIT_CODES.contains(node.exitCode())) {
       findings.add(
-          new Finding(
+          new CheckFailure(
               Check.DAMAGE,
               node.id()
                   + " exited with unexpected status "
@@ -69,9 +69,9 @@ final class NodeRepair {
     long logOffset = Files.exists(node.errorLog()) ? Files.size(node.errorLog()) : 0;
     node.start();
     checkStart(node, dataLoss, logOffset)
-        .ifPresent(text -> findings.add(new Finding(Check.DAMAGE, text)));
+        .ifPresent(text -> findings.add(new CheckFailure(Check.DAMAGE, text)));
     node.kill();
-    rejoin(node).ifPresent(text -> findings.add(new Finding(Check.DAMAGE, text)));
+    rejoin(node).ifPresent(text -> findings.add(new CheckFailure(Check.DAMAGE, text)));
     removeOld(node);
     node.start();
     return findings;

@@ -4,9 +4,9 @@ import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeLauncher;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ElectionCheck;
-import io.mailraft.torture.check.Finding;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.faults.CleanupStack;
 import io.mailraft.torture.plan.FaultKind;
@@ -147,7 +147,7 @@ final class TestBed implements AutoCloseable {
   }
 
   /** Returns a finding if a seeded bug was requested, but no node has it. */
-  Optional<Finding> missingBug() throws IOException {
+  Optional<CheckFailure> missingBug() throws IOException {
     if (options.seededBug().isEmpty()) {
       return Optional.empty();
     }
@@ -160,7 +160,7 @@ final class TestBed implements AutoCloseable {
       }
     }
     return Optional.of(
-        new Finding(Check.SEEDED, "no node has the seeded bug " + seededBug.label()));
+        new CheckFailure(Check.SEEDED, "no node has the seeded bug " + seededBug.label()));
   }
 
   /**

@@ -3,11 +3,11 @@ package io.mailraft.torture;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DeliveryCountReport;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ElectionCheck;
 import io.mailraft.torture.check.ExitCodes;
-import io.mailraft.torture.check.Finding;
 import io.mailraft.torture.check.LeadershipMonitor;
 import io.mailraft.torture.check.LeakCheck;
 import io.mailraft.torture.check.LogCheck;
@@ -57,9 +57,9 @@ final class TortureRun {
   private final LocalCluster cluster;
   private final LeadershipMonitor leadership;
   private final FaultRunner faultRunner;
-  private final Recovery recovery;
+  private final RoundRecovery recovery;
   private final LeakCheck leakCheck;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<CheckFailure> findings = new ArrayList<>();
   private final long startNanos = System.nanoTime();
   private int completedRounds;
   private double explainable;
@@ -86,7 +86,7 @@ final class TortureRun {
     this.leakCheck =
         new LeakCheck(options.nodes() + options.additionalNodes(), options.shards() + 1);
     this.recovery =
-        new Recovery(
+        new RoundRecovery(
             cluster,
             ledger,
             new MessageGenerator(options.seed() + PROBE_SEED_OFFSET),
@@ -160,7 +160,7 @@ final class TortureRun {
       int unfinished = clients.finish(timeout);
       if (unfinished > 0 || clients.permanentlyRejected() > 0) {
         findings.add(
-            new Finding(
+            new CheckFailure(
                 Check.PROGRESS,
                 unfinished
                     + " messages not accepted within "
@@ -242,7 +242,7 @@ final class TortureRun {
       findings.addAll(result.findings());
     }
     long healedNanos = System.nanoTime();
-    List<Finding> electionFindings = ElectionCheck.findings(cluster.allNodes());
+    List<CheckFailure> electionFindings = ElectionCheck.findings(cluster.allNodes());
     findings.addAll(electionFindings);
     if (electionFindings.isEmpty()) {
       // A group with two leaders may never recover, so the run does not wait for it.
@@ -298,7 +298,7 @@ final class TortureRun {
     testBed.missingBug().ifPresent(findings::add);
     if (ledger.outcomesAfterRemoval() > 0) {
       findings.add(
-          new Finding(
+          new CheckFailure(
               Check.MEMBERS, ledger.outcomesAfterRemoval() + " deliveries by removed nodes"));
     }
     DeliveryCountReport deliveryCountReport = ledger.deliveryCountReport();

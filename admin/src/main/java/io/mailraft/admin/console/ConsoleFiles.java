@@ -11,7 +11,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
-import io.mailraft.ingress.http.server.Content;
+import io.mailraft.ingress.http.server.SharedBody;
 import io.mailraft.ingress.http.server.WebJar;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -155,7 +155,7 @@ public final class ConsoleFiles {
 
   private static HttpService file(ResponseHeadersBuilder headers, byte[] content) {
     ResponseHeaders built = headers.build();
-    Content shared = new Content(content);
+    SharedBody shared = new SharedBody(content);
     return (context, request) -> shared.response(built);
   }
 

@@ -172,13 +172,13 @@ final class WebhookSender {
   private void send() throws QueueException, StateChangedException, InterruptedException {
     MessageHistory history = queue.history();
     StoredWebhook state = stored.state();
-    try (BatchReader reader = reader(history, state)) {
+    try (EventBatchReader reader = reader(history, state)) {
       Optional<WebhookBatch> interrupted = interrupted(reader, state);
       if (interrupted.isPresent()) {
         state = deliver(state, interrupted.get());
       }
     }
-    try (BatchReader reader = reader(history, state)) {
+    try (EventBatchReader reader = reader(history, state)) {
       boolean confirmed = state.equals(stored.state());
       long written = System.nanoTime();
       while (open) {
@@ -208,8 +208,8 @@ final class WebhookSender {
     }
   }
 
-  private BatchReader reader(MessageHistory history, StoredWebhook state) {
-    return new BatchReader(
+  private EventBatchReader reader(MessageHistory history, StoredWebhook state) {
+    return new EventBatchReader(
         history, json, endpoint, EventCursor.parse(state.getCursor()), state.getCursorMillis());
   }
 
@@ -230,7 +230,7 @@ final class WebhookSender {
    * differ, because the filters were changed or events were deleted. Its events are then part of
    * other batches.
    */
-  private Optional<WebhookBatch> interrupted(BatchReader reader, StoredWebhook state)
+  private Optional<WebhookBatch> interrupted(EventBatchReader reader, StoredWebhook state)
       throws QueueException, InterruptedException {
     if (state.getBatchEnd().isEmpty()) {
       return Optional.empty();

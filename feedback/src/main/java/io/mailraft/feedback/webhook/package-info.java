@@ -5,7 +5,7 @@
  *
  * {@link io.mailraft.feedback.webhook.WebhookSenders} starts a {@link
  * io.mailraft.feedback.webhook.WebhookSender} for each endpoint on the leader of the control group.
- * The sender gets batches of events from {@link io.mailraft.feedback.webhook.BatchReader} and
+ * The sender gets batches of events from {@link io.mailraft.feedback.webhook.EventBatchReader} and
  * passes them to {@link io.mailraft.feedback.webhook.WebhookClient}.
  *
  * <h2>Invariants</h2>

@@ -52,10 +52,12 @@ public final class HeaderSectionFilter {
   /** Heap for the objects of a kept value, in addition to its characters. */
   private static final int VALUE_HEAP_BYTES = 64;
 
-  /** Heap for the objects of a field in {@link HeaderFields}, in addition to its bytes. */
+  /** Heap for the objects of a field in {@link EditableHeaders}, in addition to its bytes. */
   private static final int FIELD_HEAP_BYTES = 320;
 
-  /** {@link HeaderFields} has the bytes of each field, and its value in up to twice their size. */
+  /**
+   * {@link EditableHeaders} has the bytes of each field, and its value in up to twice their size.
+   */
   private static final int FIELD_COPIES = 3;
 
   /** Limit that a section can exceed. */
@@ -261,8 +263,8 @@ public final class HeaderSectionFilter {
   }
 
   /** Returns the fields of the section. Must be called after {@link #seal}. */
-  public HeaderFields fields() {
-    return HeaderFields.parse(section, length - firstBodyLine.length - 2);
+  public EditableHeaders fields() {
+    return EditableHeaders.parse(section, length - firstBodyLine.length - 2);
   }
 
   private void endLine() {

@@ -28,7 +28,7 @@ public final class MimeParsers {
   }
 
   /** Returns the fields of a header section as hooks get them. */
-  public static Optional<HeaderFields> fields(byte[] section) {
+  public static Optional<EditableHeaders> fields(byte[] section) {
     return filter(section).map(HeaderSectionFilter::fields);
   }
 

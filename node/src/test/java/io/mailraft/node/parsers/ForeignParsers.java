@@ -255,8 +255,7 @@ final class ForeignParsers {
   private static List<ForeignParser> headers() {
     return List.of(
         ofBytes("header-section", MimeParsers::headerSection)
-            .covers(
-                "HeaderSectionFilter ParsedHeaders mail.header.HeaderFields FromDomain SubjectText")
+            .covers("HeaderSectionFilter ParsedHeaders EditableHeaders FromDomain SubjectText")
             .example("From: a@example.com\r\nSubject: =?utf-8?q?a?=\r\n\r\n")
             .special(ADDRESS, "From: …\r\n")
             .special(" (:\r\n", "…", "From …\r\n", "Date: …\r\n", "Subject: …\r\n")
@@ -391,7 +390,7 @@ final class ForeignParsers {
             .within(draft("'tags':…"), JSON_VALUES)
             .shapes(draft("'tags':[«{'name':'a'},»{'name':'a'}]")),
         ofBytes("json-batch", BatchParsers::batch)
-            .covers("ingress.http.v1.BatchReader")
+            .covers("BatchReader")
             .refusesWith(InputException.class)
             .example(json("{'template':{},'messages':[{'data':{}}]}"))
             .special(JSON, "…")

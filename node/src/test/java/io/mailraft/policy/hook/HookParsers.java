@@ -2,7 +2,7 @@ package io.mailraft.policy.hook;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.header.MimeParsers;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Message;
@@ -19,7 +19,7 @@ public final class HookParsers {
   private HookParsers() {}
 
   /** Returns a message as hooks get it. */
-  public static Message message(HeaderFields fields) {
+  public static Message message(EditableHeaders fields) {
     return new MessageView(
         new HookMessage(
             "1",

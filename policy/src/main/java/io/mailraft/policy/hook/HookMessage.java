@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.plugin.Client;
 import java.util.List;
 
@@ -22,7 +22,7 @@ public record HookMessage(
     String sender,
     List<RecipientAddress> recipients,
     int recipientsMax,
-    HeaderFields headers,
+    EditableHeaders headers,
     Routes routes,
     HookDecision decision) {
 

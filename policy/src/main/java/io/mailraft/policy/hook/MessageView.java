@@ -2,7 +2,7 @@ package io.mailraft.policy.hook;
 
 import io.mailraft.api.log.DkimKey;
 import io.mailraft.api.log.DkimOrder;
-import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.HeaderSection;
@@ -22,7 +22,7 @@ final class MessageView implements Message {
   private static final String NEVER = "NEVER";
 
   private final HookMessage before;
-  private final HeaderFields headers;
+  private final EditableHeaders headers;
   private final RecipientEdits recipients;
   private volatile String sender;
   private volatile HookDecision decision;

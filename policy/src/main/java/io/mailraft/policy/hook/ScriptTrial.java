@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.ConnectHook;
@@ -106,7 +106,7 @@ public record ScriptTrial(
     }
     // The wall clock is right here: a Date field is added if the sample has none.
     var _ = filter.seal("example.com", Instant.now());
-    HeaderFields headers = filter.fields();
+    EditableHeaders headers = filter.fields();
     List<RecipientAddress> recipients = new ArrayList<>();
     for (String address : sample.recipients()) {
       recipients.add(

@@ -35,10 +35,10 @@ public final class NodeSlots {
 
   private final LongSupplier nanoClock;
   private final Runnable changed;
-  private final Map<String, CounterSlots> counterSlots = new HashMap<>();
+  private final Map<String, ThrottleCounterState> counterSlots = new HashMap<>();
   private final Map<List<String>, Waiter> waiters = new HashMap<>();
   private final PriorityQueue<Timed> times = new PriorityQueue<>();
-  private final Set<CounterSlots> toRequest = new LinkedHashSet<>();
+  private final Set<ThrottleCounterState> toRequest = new LinkedHashSet<>();
   private long lastRequest;
   private long sweptAt;
 
@@ -56,7 +56,7 @@ public final class NodeSlots {
     }
   }
 
-  /** A scheduled check of a {@link Waiter} or a {@link CounterSlots}. */
+  /** A scheduled check of a {@link Waiter} or a {@link ThrottleCounterState}. */
   private record Timed(long at, Object target) implements Comparable<Timed> {
     @Override
     public int compareTo(Timed other) {
@@ -99,7 +99,7 @@ public final class NodeSlots {
       }
     }
     for (String counter : counters) {
-      CounterSlots slots = slotsOf(counter, now);
+      ThrottleCounterState slots = slotsOf(counter, now);
       slots.use(sends, now);
       review(slots, now);
     }
@@ -110,7 +110,7 @@ public final class NodeSlots {
   public synchronized boolean ready(List<String> counters) {
     long now = nanoClock.getAsLong();
     for (String counter : counters) {
-      CounterSlots slots = counterSlots.get(counter);
+      ThrottleCounterState slots = counterSlots.get(counter);
       if (slots == null || slots.usable(now) == 0) {
         return false;
       }
@@ -130,7 +130,7 @@ public final class NodeSlots {
     waiter.sends = bounded;
     waiter.callback = callback;
     for (String counter : counters) {
-      CounterSlots slots = slotsOf(counter, now);
+      ThrottleCounterState slots = slotsOf(counter, now);
       slots.waiters.add(waiter);
       review(slots, now);
     }
@@ -155,7 +155,7 @@ public final class NodeSlots {
   synchronized void onDecision(GrantSlots decision, int node, long epoch) {
     long now = nanoClock.getAsLong();
     for (GrantedSlots grant : decision.getGrantsList()) {
-      CounterSlots slots = counterSlots.get(grant.getCounter());
+      ThrottleCounterState slots = counterSlots.get(grant.getCounter());
       if (grant.getNode() == node
           && grant.getEpoch() == epoch
           && slots != null
@@ -179,7 +179,7 @@ public final class NodeSlots {
           waiter.at = Long.MAX_VALUE;
           callbacks.add(waiter.callback);
         }
-      } else if (due.target() instanceof CounterSlots slots) {
+      } else if (due.target() instanceof ThrottleCounterState slots) {
         if (slots.checkAt == due.at()) {
           slots.checkAt = Long.MAX_VALUE;
           review(slots, now);
@@ -187,7 +187,7 @@ public final class NodeSlots {
       }
     }
     List<SlotRequest> requests = new ArrayList<>();
-    for (CounterSlots slots : toRequest) {
+    for (ThrottleCounterState slots : toRequest) {
       int sends = (int) Math.min(SENDS_MAX, wanted(slots, now) - slots.left(now));
       if (sends > 0) {
         lastRequest++;
@@ -210,7 +210,7 @@ public final class NodeSlots {
   }
 
   /** Returns how many slots of a counter this node can use. */
-  private long wanted(CounterSlots slots, long now) {
+  private long wanted(ThrottleCounterState slots, long now) {
     if (slots.demandOutdated(now)) {
       long waiting = 0;
       long moreAt = Long.MAX_VALUE;
@@ -236,10 +236,10 @@ public final class NodeSlots {
    * counters: {@link #TOGETHER_NANOS} before the slots of the others are usable. Slots expire, so a
    * waiter must not take them from other nodes while it waits for a slower counter.
    */
-  private long heldBackUntil(CounterSlots slots, Waiter waiter, long now) {
+  private long heldBackUntil(ThrottleCounterState slots, Waiter waiter, long now) {
     long from = now;
     for (String counter : waiter.counters) {
-      CounterSlots other = slotsOf(counter, now);
+      ThrottleCounterState other = slotsOf(counter, now);
       long usable = other == slots ? Long.MAX_VALUE : other.usableAt(now);
       if (usable != Long.MAX_VALUE && usable - TOGETHER_NANOS - from > 0) {
         from = usable - TOGETHER_NANOS;
@@ -251,10 +251,10 @@ public final class NodeSlots {
   /**
    * Returns the number of waiting sends, limited by the slots that the other counters have left.
    */
-  private long wanted(CounterSlots slots, Waiter waiter, long now) {
+  private long wanted(ThrottleCounterState slots, Waiter waiter, long now) {
     long sends = waiter.sends;
     for (String counter : waiter.counters) {
-      CounterSlots other = slotsOf(counter, now);
+      ThrottleCounterState other = slotsOf(counter, now);
       int left = other == slots ? 0 : other.left(now);
       sends = left > 0 ? Math.min(sends, left) : sends;
     }
@@ -262,7 +262,7 @@ public final class NodeSlots {
   }
 
   /** Decides whether to request slots of a counter now, later, or not at all. */
-  private void review(CounterSlots slots, long now) {
+  private void review(ThrottleCounterState slots, long now) {
     long at = slots.usableAt(now);
     boolean demandRecomputed = slots.demandOutdated(now);
     if (wanted(slots, now) <= slots.left(now)) {
@@ -294,7 +294,7 @@ public final class NodeSlots {
   }
 
   /** Schedules a check, unless an earlier one is scheduled. */
-  private void scheduleCheck(CounterSlots slots, long at) {
+  private void scheduleCheck(ThrottleCounterState slots, long at) {
     if (slots.checkAt == Long.MAX_VALUE || at - slots.checkAt < 0) {
       slots.checkAt = at;
       add(new Timed(at, slots));
@@ -328,22 +328,22 @@ public final class NodeSlots {
     }
   }
 
-  private CounterSlots slotsOf(String counter, long now) {
-    return counterSlots.computeIfAbsent(counter, name -> new CounterSlots(name, now));
+  private ThrottleCounterState slotsOf(String counter, long now) {
+    return counterSlots.computeIfAbsent(counter, name -> new ThrottleCounterState(name, now));
   }
 
   /**
    * Returns whether a counter has no slots left and several consecutive requests were not answered.
    */
   public synchronized boolean spent(String counter) {
-    CounterSlots slots = counterSlots.get(counter);
+    ThrottleCounterState slots = counterSlots.get(counter);
     return slots != null && slots.spent(nanoClock.getAsLong());
   }
 
   /** Returns the state of a counter for diagnostics; empty if the counter is not in use. */
   public synchronized Optional<State> state(String counter) {
     long now = nanoClock.getAsLong();
-    CounterSlots slots = counterSlots.get(counter);
+    ThrottleCounterState slots = counterSlots.get(counter);
     if (slots == null) {
       return Optional.empty();
     }

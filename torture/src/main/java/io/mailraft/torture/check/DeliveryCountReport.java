@@ -40,7 +40,7 @@ public record DeliveryCountReport(
   }
 
   /** Returns one finding for each check that failed. */
-  public List<Finding> findings() {
+  public List<CheckFailure> findings() {
     return Stream.of(
             finding(Check.LOST, lost, "accepted deliveries without a final outcome"),
             finding(Check.DUPLICATED, unexplainedDuplicates, "duplicates without a cause"),
@@ -53,7 +53,7 @@ public record DeliveryCountReport(
         .toList();
   }
 
-  private static List<Finding> finding(Check check, int count, String text) {
-    return count == 0 ? List.of() : List.of(new Finding(check, count + " " + text));
+  private static List<CheckFailure> finding(Check check, int count, String text) {
+    return count == 0 ? List.of() : List.of(new CheckFailure(check, count + " " + text));
   }
 }

@@ -41,7 +41,7 @@ public final class ElectionCheck {
   private ElectionCheck() {}
 
   /** Returns a finding for each term with two leaders. */
-  public static List<Finding> findings(List<NodeProcess> nodes) throws IOException {
+  public static List<CheckFailure> findings(List<NodeProcess> nodes) throws IOException {
     List<Path> logs = new ArrayList<>();
     for (NodeProcess node : nodes) {
       if (Files.exists(node.errorLog())) {
@@ -51,9 +51,9 @@ public final class ElectionCheck {
     return check(logs);
   }
 
-  static List<Finding> check(List<Path> logs) throws IOException {
+  static List<CheckFailure> check(List<Path> logs) throws IOException {
     Map<Term, String> leaders = new TreeMap<>();
-    List<Finding> findings = new ArrayList<>();
+    List<CheckFailure> findings = new ArrayList<>();
     for (Path log : logs) {
       try (BufferedReader reader = Files.newBufferedReader(log, StandardCharsets.ISO_8859_1)) {
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -68,12 +68,12 @@ public final class ElectionCheck {
   }
 
   private static void addLeader(
-      Matcher matcher, Map<Term, String> leaders, List<Finding> findings) {
+      Matcher matcher, Map<Term, String> leaders, List<CheckFailure> findings) {
     Term term = new Term(matcher.group("group"), Long.parseLong(matcher.group("term")));
     String previous = leaders.putIfAbsent(term, matcher.group("node"));
     if (previous != null && !previous.equals(matcher.group("node"))) {
       findings.add(
-          new Finding(
+          new CheckFailure(
               Check.LEADERS,
               "%s had two leaders in term %d: %s and %s"
                   .formatted(term.group(), term.number(), previous, matcher.group("node"))));

@@ -25,12 +25,12 @@ public final class ExitCodes {
    *
    * @param expected allowed exit codes; empty if the node must be running
    */
-  public static Optional<Finding> unexpected(NodeProcess node, Set<Integer> expected) {
+  public static Optional<CheckFailure> unexpected(NodeProcess node, Set<Integer> expected) {
     if (node.isAlive() || expected.contains(node.exitCode())) {
       return Optional.empty();
     }
     return Optional.of(
-        new Finding(
+        new CheckFailure(
             Check.EXITED,
             "%s exited unexpectedly with status %d%s; see %s"
                 .formatted(

@@ -79,13 +79,13 @@ public final class LeakCheck {
   }
 
   /** Returns a finding for each node that exceeded a limit. */
-  public List<Finding> findings() {
-    List<Finding> findings = new ArrayList<>();
+  public List<CheckFailure> findings() {
+    List<CheckFailure> findings = new ArrayList<>();
     peakByNode.forEach(
         (node, usage) -> {
           if (!usage.max(limits).equals(limits)) {
             findings.add(
-                new Finding(
+                new CheckFailure(
                     Check.LEAKS,
                     node + " used " + describe(usage) + "; the limits are " + describe(limits)));
           }

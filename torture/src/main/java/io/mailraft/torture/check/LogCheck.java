@@ -44,11 +44,11 @@ public final class LogCheck {
   private LogCheck() {}
 
   /** Returns findings for the first log lines with internal errors. */
-  public static List<Finding> findings(NodeProcess node) throws IOException {
-    List<Finding> findings = new ArrayList<>();
+  public static List<CheckFailure> findings(NodeProcess node) throws IOException {
+    List<CheckFailure> findings = new ArrayList<>();
     if (Files.exists(node.errorLog())) {
       for (String line : internalErrors(node.errorLog())) {
-        findings.add(new Finding(Check.LOG, node.id() + ": " + line));
+        findings.add(new CheckFailure(Check.LOG, node.id() + ": " + line));
       }
     }
     return findings;

@@ -24,10 +24,10 @@ public final class ReplicaCheck {
    *
    * @param replicas expected number of replicas of all groups
    */
-  public static List<Finding> findings(LocalCluster cluster, int replicas, Duration timeout)
+  public static List<CheckFailure> findings(LocalCluster cluster, int replicas, Duration timeout)
       throws InterruptedException {
     List<String> lastState = new ArrayList<>(List.of("no response"));
-    List<Finding> findings = new ArrayList<>();
+    List<CheckFailure> findings = new ArrayList<>();
     try {
       Await.until(
           timeout,
@@ -45,7 +45,8 @@ public final class ReplicaCheck {
                       && response.getReplicasList().stream()
                           .allMatch(replica -> replica.getError().isEmpty());
               if (complete && !response.getEqual()) {
-                findings.add(new Finding(Check.EQUAL, "replicas differ: " + describe(response)));
+                findings.add(
+                    new CheckFailure(Check.EQUAL, "replicas differ: " + describe(response)));
               }
               return complete;
             } catch (UnreachableException e) {
@@ -54,13 +55,13 @@ public final class ReplicaCheck {
             }
           });
     } catch (TimeoutException e) {
-      findings.add(new Finding(Check.EQUAL, e.getMessage() + ": " + lastState.getFirst()));
+      findings.add(new CheckFailure(Check.EQUAL, e.getMessage() + ": " + lastState.getFirst()));
     }
     return findings;
   }
 
   /** Waits until every node reports an empty queue. Returns a finding after a timeout. */
-  public static List<Finding> openDeliveries(LocalCluster cluster, Duration timeout)
+  public static List<CheckFailure> openDeliveries(LocalCluster cluster, Duration timeout)
       throws InterruptedException {
     List<String> lastState = new ArrayList<>();
     try {
@@ -76,7 +77,7 @@ public final class ReplicaCheck {
           });
       return List.of();
     } catch (TimeoutException e) {
-      return List.of(new Finding(Check.DRAINED, e.getMessage() + ": " + lastState));
+      return List.of(new CheckFailure(Check.DRAINED, e.getMessage() + ": " + lastState));
     }
   }
 

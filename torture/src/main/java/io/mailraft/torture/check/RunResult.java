@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public record RunResult(
     DeliveryCountReport deliveryCountReport,
-    List<Finding> findings,
+    List<CheckFailure> findings,
     int rounds,
     int changes,
     double explainable,

@@ -26,7 +26,7 @@ class ElectionCheckTest {
     Path two = log("n2", line("n2", "group-A", "n2", 4, "becomeLeader"));
     assertThat(ElectionCheck.check(List.of(one, two)))
         .containsExactly(
-            new Finding(Check.LEADERS, "group-A had two leaders in term 4: n1 and n2"));
+            new CheckFailure(Check.LEADERS, "group-A had two leaders in term 4: n1 and n2"));
   }
 
   @Test

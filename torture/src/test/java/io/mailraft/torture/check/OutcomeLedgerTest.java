@@ -54,7 +54,7 @@ class OutcomeLedgerTest {
   }
 
   private List<Check> failedChecks() {
-    return ledger.deliveryCountReport().findings().stream().map(Finding::check).toList();
+    return ledger.deliveryCountReport().findings().stream().map(CheckFailure::check).toList();
   }
 
   @Test

@@ -7,8 +7,8 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.mailraft.ingress.http.server.Content;
 import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.ingress.http.server.SharedBody;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -32,10 +32,11 @@ public final class SharedResponse implements HttpService {
   private final long unreadBytesMax;
   private final Supplier<String> content;
   private final MediaType type;
-  private final AtomicReference<CompletableFuture<Content>> running = new AtomicReference<>();
+  private final AtomicReference<CompletableFuture<SharedBody>> running = new AtomicReference<>();
 
   /** Requests by their result, the oldest first. Guarded by this. */
-  private final SequencedMap<Content, Set<ServiceRequestContext>> readers = new LinkedHashMap<>();
+  private final SequencedMap<SharedBody, Set<ServiceRequestContext>> readers =
+      new LinkedHashMap<>();
 
   private long unreadBytes;
 
@@ -60,13 +61,13 @@ public final class SharedResponse implements HttpService {
             .thenApply(data -> respond(context, data)));
   }
 
-  private HttpResponse respond(ServiceRequestContext context, Content data) {
+  private HttpResponse respond(ServiceRequestContext context, SharedBody data) {
     addReader(context, data);
     RequestEnd.then(context, () -> removeReader(context, data));
     return data.response(ResponseHeaders.builder(HttpStatus.OK).contentType(type).build());
   }
 
-  private synchronized void addReader(ServiceRequestContext context, Content data) {
+  private synchronized void addReader(ServiceRequestContext context, SharedBody data) {
     if (!readers.containsKey(data)) {
       unreadBytes += data.length();
     }
@@ -78,7 +79,7 @@ public final class SharedResponse implements HttpService {
     }
   }
 
-  private synchronized void removeReader(ServiceRequestContext context, Content data) {
+  private synchronized void removeReader(ServiceRequestContext context, SharedBody data) {
     Set<ServiceRequestContext> requests = readers.get(data);
     if (requests != null && requests.remove(context) && requests.isEmpty()) {
       readers.remove(data);
@@ -86,16 +87,16 @@ public final class SharedResponse implements HttpService {
     }
   }
 
-  private CompletableFuture<Content> result(Executor executor) {
-    CompletableFuture<Content> own = new CompletableFuture<>();
-    CompletableFuture<Content> first = running.compareAndExchange(null, own);
+  private CompletableFuture<SharedBody> result(Executor executor) {
+    CompletableFuture<SharedBody> own = new CompletableFuture<>();
+    CompletableFuture<SharedBody> first = running.compareAndExchange(null, own);
     if (first != null) {
       return first;
     }
     try {
       var _ =
           CompletableFuture.supplyAsync(content, executor)
-              .thenApply(text -> new Content(text.getBytes(StandardCharsets.UTF_8)))
+              .thenApply(text -> new SharedBody(text.getBytes(StandardCharsets.UTF_8)))
               // Also after an Error. Otherwise all later requests would wait for this computation.
               .whenComplete((data, failure) -> end(own, data, failure));
     } catch (RejectedExecutionException e) {
@@ -105,7 +106,7 @@ public final class SharedResponse implements HttpService {
   }
 
   private void end(
-      CompletableFuture<Content> own, @Nullable Content data, @Nullable Throwable failure) {
+      CompletableFuture<SharedBody> own, @Nullable SharedBody data, @Nullable Throwable failure) {
     running.set(null);
     if (data == null) {
       own.completeExceptionally(

@@ -2,7 +2,7 @@ package io.mailraft.ingress.http.resend;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.value.TextForm;
-import io.mailraft.ingress.http.v1.OptionsReader;
+import io.mailraft.ingress.http.v1.ApiFieldReader;
 import io.mailraft.ingress.http.v1.SendAt;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
@@ -18,7 +18,7 @@ import java.util.Optional;
  * Reader of the fields in which Resend's format differs from Nodemailer's. A tag with name and
  * value is stored as {@code NAME:VALUE}.
  */
-final class ResendFields implements OptionsReader {
+final class ResendFields implements ApiFieldReader {
   private static final TextForm TAG = TextForm.of("A-Za-z0-9_-", 1, Integer.MAX_VALUE);
 
   private final JsonReader reader;

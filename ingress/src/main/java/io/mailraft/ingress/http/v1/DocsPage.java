@@ -7,8 +7,8 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
-import io.mailraft.ingress.http.server.Content;
 import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.ingress.http.server.SharedBody;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -105,7 +105,7 @@ final class DocsPage {
     private final UnaryOperator<String> complete;
     private Optional<CompletableFuture<String>> text = Optional.empty();
     private LocalDate day = LocalDate.MIN;
-    private Content content = new Content(new byte[0]);
+    private SharedBody content = new SharedBody(new byte[0]);
 
     Document(UnaryOperator<String> complete) {
       this.complete = complete;
@@ -120,12 +120,12 @@ final class DocsPage {
     }
 
     /** Returns the document with an example of {@code sendAt} that a node accepts today. */
-    synchronized Content today(String stored) {
+    synchronized SharedBody today(String stored) {
       // Wall clock, because sendAt is a calendar time.
       LocalDate today = LocalDate.now(ZoneOffset.UTC);
       if (!today.equals(day)) {
         String example = SEND_AT.replace("2030-01-31", today.plusDays(1).toString());
-        content = new Content(stored.replace(SEND_AT, example).getBytes(StandardCharsets.UTF_8));
+        content = new SharedBody(stored.replace(SEND_AT, example).getBytes(StandardCharsets.UTF_8));
         day = today;
       }
       return content;
@@ -146,11 +146,11 @@ final class DocsPage {
   }
 
   private static HttpService file(MediaType type, byte[] content) {
-    Content shared = new Content(content);
+    SharedBody shared = new SharedBody(content);
     return (context, request) -> response(type, shared);
   }
 
-  private static HttpResponse response(MediaType type, Content content) {
+  private static HttpResponse response(MediaType type, SharedBody content) {
     ResponseHeaders headers =
         ResponseHeaders.builder(HttpStatus.OK)
             .contentType(type)

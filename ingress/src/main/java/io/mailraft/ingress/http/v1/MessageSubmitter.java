@@ -30,7 +30,7 @@ public final class MessageSubmitter {
   @FunctionalInterface
   public interface Format {
     /** Returns a reader for the fields of one message that Nodemailer does not have. */
-    OptionsReader options(JsonReader reader, ApiClient client);
+    ApiFieldReader options(JsonReader reader, ApiClient client);
   }
 
   public MessageSubmitter(HttpSubmissionContext context, Spool spools, Format format) {
@@ -71,7 +71,7 @@ public final class MessageSubmitter {
     try (SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(body, spool, heap, context.maxMessageBytes())) {
       Optional<RequestFingerprint> fingerprint = idempotencyKey.map(_ -> reader.fingerprint());
-      OptionsReader optionsReader = format.options(reader, client);
+      ApiFieldReader optionsReader = format.options(reader, client);
       MessageDraft draft =
           MessageDraftReader.read(
               reader, AddressLimit.of(context.maxRecipients(), heap), optionsReader);
@@ -91,7 +91,7 @@ public final class MessageSubmitter {
   void check(InputStream body, ApiClient client, HeapReservation heap) throws IOException {
     try (SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(body, spool, heap, context.maxMessageBytes())) {
-      OptionsReader optionsReader = format.options(reader, client);
+      ApiFieldReader optionsReader = format.options(reader, client);
       MessageDraft draft =
           MessageDraftReader.read(
               reader, AddressLimit.of(context.maxRecipients(), heap), optionsReader);

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * Reader of the fields in which {@code /v1} differs from Nodemailer's format: the {@link
  * SubmissionOptions}.
  */
-final class SubmissionOptionsReader implements OptionsReader {
+final class SubmissionOptionsReader implements ApiFieldReader {
   static final int METADATA_BYTES_MAX = 4 << 10;
   private static final int WORD_CHARS_MAX = 100;
   private static final JsonFactory JSON = new JsonFactory();

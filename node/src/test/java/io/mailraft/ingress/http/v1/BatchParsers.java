@@ -67,11 +67,11 @@ public final class BatchParsers {
   }
 
   /** Reads a message with the options of a dialect of the API. */
-  public static Object options(byte[] json, Function<JsonReader, OptionsReader> dialect)
+  public static Object options(byte[] json, Function<JsonReader, ApiFieldReader> dialect)
       throws IOException {
     try (SpoolFile file = new Spool(DIRECTORY, 0, 1 << 20).begin();
         JsonReader reader = reader(json, file)) {
-      OptionsReader options = dialect.apply(reader);
+      ApiFieldReader options = dialect.apply(reader);
       MessageDraftReader.read(
           reader, AddressLimit.of(1, new HeapBudget(1L << 40).share("test")), options);
       return options.options(Optional.empty());

@@ -157,7 +157,7 @@ public final class PeerAuthentication implements ServerInterceptor {
         settings
             .tls()
             .filter(PeerCertificateFiles::issued)
-            .flatMap(_ -> CertificateNames.certificate(session))
+            .flatMap(_ -> SubjectAltNames.certificate(session))
             .map(certificate -> PeerCertificates.fingerprint(certificate.getPublicKey()));
     if (caller != null && key.isPresent()) {
       // Before the list is read, so that the next change of the list finds this connection.
@@ -185,7 +185,7 @@ public final class PeerAuthentication implements ServerInterceptor {
               ? "the call has no proof of the cluster secret"
               : "the caller has another secret; all nodes need the same cluster.secretFile";
     } else {
-      CertificateNames names = CertificateNames.of(session);
+      SubjectAltNames names = SubjectAltNames.of(session);
       known.forEach(
           (node, member) -> {
             if (names.include(member.address().host()) && key.map(member::canHave).orElse(true)) {

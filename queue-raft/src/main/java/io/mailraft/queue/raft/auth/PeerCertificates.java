@@ -119,12 +119,12 @@ public final class PeerCertificates {
 
   /** Returns whether a certificate is valid for a host, which can be an address literal. */
   public static boolean isFor(X509Certificate certificate, String host) {
-    return CertificateNames.ofCertificate(certificate).include(host);
+    return SubjectAltNames.ofCertificate(certificate).include(host);
   }
 
   /** Returns the hosts of a certificate, for people. */
   public static String hosts(X509Certificate certificate) {
-    return CertificateNames.ofCertificate(certificate).toString();
+    return SubjectAltNames.ofCertificate(certificate).toString();
   }
 
   /** Returns the fingerprint of an authority: the SHA-256 of its public key. */

@@ -90,7 +90,7 @@ final class PinnedAuthority extends X509ExtendedTrustManager {
                   now.truncatedTo(ChronoUnit.SECONDS)),
           e);
     }
-    CertificateNames names = CertificateNames.ofCertificate(certificate);
+    SubjectAltNames names = SubjectAltNames.ofCertificate(certificate);
     if (host == null || !names.include(host)) {
       throw new CertificateException("its certificate is valid for " + names + ", not for " + host);
     }

@@ -282,8 +282,8 @@ class PeerAuthenticationTest {
 
   @Test
   void a_certificate_is_valid_for_its_names_only() throws Exception {
-    CertificateNames names =
-        new CertificateNames(
+    SubjectAltNames names =
+        new SubjectAltNames(
             List.of("n1.example.com", "*.example.net"),
             List.of(java.net.InetAddress.ofLiteral("2001:db8::1")));
     Map<String, Boolean> hosts =
@@ -296,6 +296,6 @@ class PeerAuthenticationTest {
             "2001:db8:0::1", true,
             "192.0.2.1", false);
     hosts.forEach((host, expected) -> assertThat(names.include(host)).as(host).isEqualTo(expected));
-    assertThat(CertificateNames.of(null).include("n1.example.com")).isFalse();
+    assertThat(SubjectAltNames.of(null).include("n1.example.com")).isFalse();
   }
 }

@@ -6,7 +6,7 @@ package io.mailraft.torture.check;
  * @param check the check that failed
  * @param text description of the failure, with an example if there is one
  */
-public record Finding(Check check, String text) {
+public record CheckFailure(Check check, String text) {
   @Override
   public String toString() {
     return check.label() + ": " + text;

@@ -7,8 +7,8 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
 import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.ExitCodes;
-import io.mailraft.torture.check.Finding;
 import io.mailraft.torture.check.OutcomeLedger;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import java.util.concurrent.TimeoutException;
  * Recovery of the cluster after each round: restarts and repairs nodes, and checks that every node
  * becomes ready and accepts a message. Unexpected exits and timeouts are findings.
  */
-final class Recovery {
+final class RoundRecovery {
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
@@ -37,7 +37,7 @@ final class Recovery {
 
   private int probes;
 
-  Recovery(
+  RoundRecovery(
       LocalCluster cluster,
       OutcomeLedger ledger,
       MessageGenerator messages,
@@ -58,9 +58,9 @@ final class Recovery {
    * @param mayHaveExited names of the nodes that may have exited because of their disk
    * @param dataLosses data losses by node name
    */
-  List<Finding> recover(Set<String> mayHaveExited, Map<String, DataLoss> dataLosses)
+  List<CheckFailure> recover(Set<String> mayHaveExited, Map<String, DataLoss> dataLosses)
       throws IOException, InterruptedException {
-    List<Finding> findings = new ArrayList<>();
+    List<CheckFailure> findings = new ArrayList<>();
     Set<String> changingNodes = changes.changingNodes();
     for (NodeProcess node : cluster.nodes()) {
       if (dataLosses.containsKey(node.id()) || changingNodes.contains(node.id())) {
@@ -90,7 +90,7 @@ final class Recovery {
         submitProbe(node);
         ExitCodes.unexpected(node, Set.of()).ifPresent(findings::add);
       } catch (TimeoutException e) {
-        findings.add(new Finding(Check.PROGRESS, String.valueOf(e.getMessage())));
+        findings.add(new CheckFailure(Check.PROGRESS, String.valueOf(e.getMessage())));
       }
     }
     return findings;

@@ -9,7 +9,7 @@ import java.util.Set;
  * State of one throttle counter on a node: granted slots, open requests and recent use. Guarded by
  * the lock of its {@link NodeSlots}. All times are readings of the node's monotonic clock.
  */
-final class CounterSlots {
+final class ThrottleCounterState {
   private static final long RATE_WINDOW_NANOS = 1_000_000_000;
   private static final long REQUEST_INTERVAL_NANOS = NodeSlots.REQUEST_INTERVAL_NANOS;
 
@@ -54,7 +54,7 @@ final class CounterSlots {
   /** A request without an answer. */
   private record SlotRequest(long number, long at) {}
 
-  CounterSlots(String counter, long now) {
+  ThrottleCounterState(String counter, long now) {
     this.counter = counter;
     this.usedFrom = now;
     this.countedAt = now - COUNT_NANOS;

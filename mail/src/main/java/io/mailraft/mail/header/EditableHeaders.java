@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * Header section that hooks can change. Unchanged fields keep their bytes. Belongs to one thread,
  * but its {@link #copy} is independent at any time.
  */
-public final class HeaderFields implements HeaderSection {
+public final class EditableHeaders implements HeaderSection {
   /** Character in place of bytes that are not UTF-8. */
   private static final char REPLACEMENT = '\ufffd';
 
@@ -29,7 +29,7 @@ public final class HeaderFields implements HeaderSection {
   /** Immutable list, which is replaced at each change. */
   private List<Line> lines;
 
-  private HeaderFields(List<Line> lines) {
+  private EditableHeaders(List<Line> lines) {
     this.lines = lines;
   }
 
@@ -38,7 +38,7 @@ public final class HeaderFields implements HeaderSection {
    *
    * @param length length of the section in bytes, without the empty line after it
    */
-  public static HeaderFields parse(byte[] section, int length) {
+  public static EditableHeaders parse(byte[] section, int length) {
     List<Line> lines = new ArrayList<>();
     int start = 0;
     while (start < length) {
@@ -52,7 +52,7 @@ public final class HeaderFields implements HeaderSection {
       lines.add(line(Arrays.copyOfRange(section, start, end)));
       start = end;
     }
-    return new HeaderFields(List.copyOf(lines));
+    return new EditableHeaders(List.copyOf(lines));
   }
 
   private static Line line(byte[] bytes) {
@@ -70,8 +70,8 @@ public final class HeaderFields implements HeaderSection {
   }
 
   /** Returns an independent copy. */
-  public HeaderFields copy() {
-    return new HeaderFields(lines);
+  public EditableHeaders copy() {
+    return new EditableHeaders(lines);
   }
 
   /** Returns the section, including the empty line at its end. */

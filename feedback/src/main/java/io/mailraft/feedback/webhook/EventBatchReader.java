@@ -18,7 +18,7 @@ import java.util.Optional;
  * Reader of the event stream for one endpoint. Combines matching events to batches. One thread uses
  * and closes the reader.
  */
-final class BatchReader implements AutoCloseable {
+final class EventBatchReader implements AutoCloseable {
   private static final int PAGE = 200;
 
   /** Minimum time between two reads if no event matches. Other log entries would cause reads. */
@@ -44,7 +44,7 @@ final class BatchReader implements AutoCloseable {
    * @param position cursor before the first event
    * @param positionMillis time of the last event before the cursor; 0 if unknown
    */
-  BatchReader(
+  EventBatchReader(
       MessageHistory history,
       EventJson json,
       WebhookConfig endpoint,

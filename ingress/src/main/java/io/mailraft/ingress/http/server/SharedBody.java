@@ -11,14 +11,14 @@ import java.util.List;
  * Body that many responses share (I13). The server copies what it gets at once, and keeps the copy
  * until the client reads. It therefore gets one small piece after the other.
  */
-public final class Content {
+public final class SharedBody {
   private static final int PIECE_BYTES = 8 << 10;
 
   private final List<HttpData> pieces = new ArrayList<>();
   private final int length;
 
   /** Copies the bytes. */
-  public Content(byte[] bytes) {
+  public SharedBody(byte[] bytes) {
     length = bytes.length;
     for (int start = 0; start < length; start += PIECE_BYTES) {
       pieces.add(HttpData.copyOf(bytes, start, Math.min(PIECE_BYTES, length - start)));

@@ -14,14 +14,14 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /** Host names of a certificate: the DNS names and IP addresses of its subjectAltName. */
-record CertificateNames(List<String> dnsNames, List<InetAddress> addresses) {
+record SubjectAltNames(List<String> dnsNames, List<InetAddress> addresses) {
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
-  private static final CertificateNames NONE = new CertificateNames(List.of(), List.of());
+  private static final SubjectAltNames NONE = new SubjectAltNames(List.of(), List.of());
 
   /** Returns the names of the peer's certificate; none if there is no readable certificate. */
-  static CertificateNames of(@Nullable SSLSession session) {
-    return certificate(session).map(CertificateNames::ofCertificate).orElse(NONE);
+  static SubjectAltNames of(@Nullable SSLSession session) {
+    return certificate(session).map(SubjectAltNames::ofCertificate).orElse(NONE);
   }
 
   /** Returns the certificate of the peer; empty if there is no readable one. */
@@ -37,7 +37,7 @@ record CertificateNames(List<String> dnsNames, List<InetAddress> addresses) {
   }
 
   /** Returns the names of a certificate; none if they cannot be read. */
-  static CertificateNames ofCertificate(X509Certificate certificate) {
+  static SubjectAltNames ofCertificate(X509Certificate certificate) {
     List<String> dnsNames = new ArrayList<>();
     List<InetAddress> addresses = new ArrayList<>();
     for (List<?> name : subjectAltNames(certificate)) {
@@ -49,7 +49,7 @@ record CertificateNames(List<String> dnsNames, List<InetAddress> addresses) {
         }
       }
     }
-    return new CertificateNames(dnsNames, addresses);
+    return new SubjectAltNames(dnsNames, addresses);
   }
 
   private static Collection<List<?>> subjectAltNames(X509Certificate certificate) {

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** Reader of the fields in which an API differs from Nodemailer's format. */
-public interface OptionsReader extends MessageDraftReader.Extras {
+public interface ApiFieldReader extends MessageDraftReader.Extras {
   /** Returns the requested time of delivery, if one was given. */
   Optional<Instant> sendAtGiven();
 
