@@ -51,6 +51,7 @@ import io.mailraft.delivery.content.SigningContentConverter;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.reply.ShippedRules;
+import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.delivery.tls.Authorities;
 import io.mailraft.feedback.notification.NotificationSender;
 import io.mailraft.feedback.quota.QuotaMonitor;
@@ -597,7 +598,7 @@ public final class Node implements AutoCloseable {
    * @param local the configured addresses; if there are none, the system chooses
    */
   private static NodeAddresses addresses(MailraftConfig config, List<InetAddress> local) {
-    List<InetAddress> sources = local.isEmpty() ? DefaultAddresses.find() : local;
+    List<InetAddress> sources = local.isEmpty() ? SystemSource.defaults() : local;
     return NodeAddresses.newBuilder()
         .addAllSources(sources.stream().map(InetAddress::getHostAddress).toList())
         .setAdmin(config.admin().listen().toString())

@@ -4,6 +4,7 @@ import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.auth.PeerCertificates;
@@ -84,7 +85,7 @@ final class NodeJoins implements AutoCloseable {
             authority,
             certificate,
             tokens,
-            DefaultAddresses.find(),
+            SystemSource.defaults(),
             clock);
     this.agreement = agreement;
     Path data = config.node().dataDir();

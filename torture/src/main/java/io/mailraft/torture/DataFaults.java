@@ -60,7 +60,7 @@ public final class DataFaults {
 
     @Override
     public void heal(List<NodeProcess> nodes) {
-      // RoundRecovery restarts these nodes after all others.
+      // The recovery restarts these nodes after all others.
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class DataFaults {
 
     @Override
     public void heal(List<NodeProcess> nodes) {
-      // RoundRecovery repairs these nodes.
+      // The recovery repairs these nodes.
     }
 
     @Override

@@ -17,14 +17,14 @@ interface FaultInjector {
   void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws Exception;
 
   /**
-   * Removes the fault, even if a node has exited. RoundRecovery restarts such nodes, so this method
+   * Removes the fault, even if a node has exited. The recovery restarts such nodes, so this method
    * does not have to.
    *
    * @throws Exception if the fault cannot be removed; this ends the run
    */
   void heal(List<NodeProcess> nodes) throws Exception;
 
-  /** Returns the data loss of a target node, if there is one. RoundRecovery repairs such a node. */
+  /** Returns the data loss of a target node, if there is one. The recovery repairs such a node. */
   default Optional<DataLoss> dataLoss(NodeProcess node) {
     return Optional.empty();
   }

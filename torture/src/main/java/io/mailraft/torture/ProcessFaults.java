@@ -53,7 +53,7 @@ final class ProcessFaults {
     return injectors;
   }
 
-  /** Join, removal or drain. RoundRecovery completes it. */
+  /** Join, removal or drain. The recovery completes it. */
   private record MembershipFault(MembershipChanges changes) implements FaultInjector {
     @Override
     public void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws Exception {
@@ -69,7 +69,7 @@ final class ProcessFaults {
 
     @Override
     public void heal(List<NodeProcess> nodes) {
-      // RoundRecovery completes the change after it has started all other nodes.
+      // The recovery completes the change after it has started all other nodes.
     }
   }
 

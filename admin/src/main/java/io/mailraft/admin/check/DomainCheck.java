@@ -3,6 +3,7 @@ package io.mailraft.admin.check;
 import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.ResolverLookups;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.mail.header.HeaderList;
 import io.mailraft.queue.Queue;
 import io.mailraft.router.Router;
@@ -67,7 +68,7 @@ public final class DomainCheck {
                                 assignment.settings().zones(),
                                 router.get(),
                                 queue.cluster(),
-                                DefaultRoutes.sources(),
+                                SystemSource.defaults(),
                                 heloNames)
                             .of(domain))
                 .orElse(List.of()),

@@ -358,7 +358,7 @@ public final class IncomingMessage implements AutoCloseable {
                     messageHeaders,
                     returning,
                     isForwarded(sender, recipients)))
-            .addAllPassedOver(SkippedZoneLog.of(routes.skipped()));
+            .addAllSkippedZones(SkippedZoneLog.of(routes.skipped()));
     hookDecision.writeTo(envelope);
     MessageId id =
         store(

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.submission;
 
-import io.mailraft.api.log.PassedOver;
+import io.mailraft.api.log.ZoneSkip;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.router.SkippedZone;
 import java.util.Collection;
@@ -15,12 +15,12 @@ final class SkippedZoneLog {
   private SkippedZoneLog() {}
 
   /** Returns the first zones for the timeline. */
-  static List<PassedOver> of(Collection<SkippedZone> zones) {
+  static List<ZoneSkip> of(Collection<SkippedZone> zones) {
     return zones.stream()
         .limit(ZONES_MAX)
         .map(
             skipped ->
-                PassedOver.newBuilder()
+                ZoneSkip.newBuilder()
                     .setRule(skipped.rule().key())
                     .setZone(skipped.zone())
                     .setReason(skipped.reason().text())

@@ -98,21 +98,21 @@ class RoutingTest {
   }
 
   @Test
-  void what_was_passed_over_is_logged_with_the_messages_id() throws Exception {
+  void skipped_zones_are_logged_with_the_id_of_the_message() throws Exception {
     Logger logger = (Logger) LoggerFactory.getLogger(IncomingMessage.class);
     logger.setLevel(Level.INFO);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);
     try {
-      namesWhatWasPassedOver(log);
+      namesSkippedZones(log);
     } finally {
       logger.detachAppender(log);
       logger.setLevel(null);
     }
   }
 
-  private static void namesWhatWasPassedOver(ListAppender<ILoggingEvent> log) throws Exception {
+  private static void namesSkippedZones(ListAppender<ILoggingEvent> log) throws Exception {
     try (Listener listener = listener(settings -> {})) {
       assertThat(
               zones(

@@ -198,12 +198,6 @@ public final class DeliverySelection {
     return states.stream().anyMatch(state -> state.compareTo(State.DELIVERED) >= 0);
   }
 
-  /** Returns whether open deliveries can match. */
-  public boolean includesOpen() {
-    return states.isEmpty()
-        || states.stream().anyMatch(state -> state.compareTo(State.DELIVERED) < 0);
-  }
-
   /**
    * Returns the indexes that contain all matching deliveries; empty if only a scan of all open
    * messages finds them.

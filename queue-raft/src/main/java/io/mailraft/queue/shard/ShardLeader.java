@@ -130,10 +130,10 @@ final class ShardLeader implements AutoCloseable {
     stateMachine.attach(scheduler, () -> scheduler.start(stateMachine));
     group.setEntryContributor(this::addClaims);
     threads.add(
-        Thread.ofPlatform().daemon().name(group.name() + "-picker").start(this::scheduleClaims));
+        Thread.ofPlatform().daemon().name(group.name() + "-claims").start(this::scheduleClaims));
     threads.add(
         Thread.ofVirtual()
-            .name(group.name() + "-rounds")
+            .name(group.name() + "-due")
             .start(
                 () ->
                     repeat(
@@ -153,7 +153,7 @@ final class ShardLeader implements AutoCloseable {
     // for that.
     threads.add(
         Thread.ofVirtual()
-            .name(group.name() + "-sweeps")
+            .name(group.name() + "-cleanup")
             .start(() -> repeat(cleanupInterval, this::trim, this::forgetKeys, this::dropUploads)));
     // On a thread of its own, because a million deliveries can expire at once.
     threads.add(

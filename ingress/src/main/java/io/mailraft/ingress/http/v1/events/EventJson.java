@@ -6,7 +6,7 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Attempt;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
-import io.mailraft.api.log.PassedOver;
+import io.mailraft.api.log.ZoneSkip;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.queue.control.ClusterState;
@@ -171,9 +171,9 @@ public final class EventJson {
           "notificationOf", MessageId.of(envelope.getNotification().getId()).toString());
       json.writeStringField("about", about(envelope.getNotification().getKind()));
     }
-    if (envelope.getPassedOverCount() > 0) {
-      json.writeArrayFieldStart("passedOver");
-      for (PassedOver zone : envelope.getPassedOverList()) {
+    if (envelope.getSkippedZonesCount() > 0) {
+      json.writeArrayFieldStart("skippedZones");
+      for (ZoneSkip zone : envelope.getSkippedZonesList()) {
         json.writeStartObject();
         json.writeStringField("rule", zone.getRule());
         json.writeStringField("zone", zone.getZone());
