@@ -71,7 +71,6 @@ import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
-import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.GroupState;
@@ -167,8 +166,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         new OrderRpcs(
             queue.suspensions(),
             queue.actions(),
-            new SuspensionTargets(
-                () -> queue.assignment().map(NodeAssignment::settings), queue::cluster),
+            new SuspensionTargets(queue::settings, queue::cluster),
             queue.orders(),
             queue.selectionOrders(),
             InstantSource.system());

@@ -20,7 +20,6 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.selection.DeliverySelection;
@@ -120,8 +119,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
     boolean knownZone =
         request.getZone().isEmpty()
             || queue
-                .assignment()
-                .map(NodeAssignment::settings)
+                .settings()
                 .filter(document -> document.zones().containsKey(request.getZone()))
                 .isPresent();
     if (!knownZone) {

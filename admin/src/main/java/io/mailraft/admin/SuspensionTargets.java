@@ -3,6 +3,7 @@ package io.mailraft.admin;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.SitePattern;
 import io.mailraft.config.zone.PoolSource;
@@ -14,7 +15,6 @@ import java.net.InetAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -24,15 +24,14 @@ final class SuspensionTargets {
   private static final int ACCOUNT_CHARS_MAX = 128;
   private static final int NAMED_MAX = 20;
 
-  private final Supplier<Optional<ClusterDocumentSettings>> settings;
+  private final CurrentSettings settings;
   private final Supplier<ClusterState> cluster;
 
   /**
    * @param settings returns the current cluster document
    * @param cluster returns the nodes with their addresses
    */
-  SuspensionTargets(
-      Supplier<Optional<ClusterDocumentSettings>> settings, Supplier<ClusterState> cluster) {
+  SuspensionTargets(CurrentSettings settings, Supplier<ClusterState> cluster) {
     this.settings = settings;
     this.cluster = cluster;
   }

@@ -71,6 +71,7 @@ import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.node.adapter.DeliveryHooks;
+import io.mailraft.node.adapter.DemandAdapter;
 import io.mailraft.node.adapter.OwnListeners;
 import io.mailraft.node.adapter.QueueDeliveryAdapter;
 import io.mailraft.node.adapter.RefusalAdapter;
@@ -108,6 +109,7 @@ import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
+import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.dkim.DkimKeySelector;
@@ -203,6 +205,7 @@ public final class Node implements AutoCloseable {
   private final TrafficService traffic;
   private final Hooks hooks;
   private final DeliveryHooks deliveryHooks;
+  private final QueueDeliveryAdapter adapter;
   private final DeliveryWork work;
   private final ProgressWatchdog watchdog;
   private final ConnectionShedder shedder = new ConnectionShedder(this::clientConnections, metrics);
@@ -232,46 +235,51 @@ public final class Node implements AutoCloseable {
     this.sink = sink;
     this.logs = logs;
     this.router = new Router(config.zones());
-    this.access =
-        new AccessControl(
-            config.access(),
-            order -> providedKeys().store(order),
-            () -> queue().entries(),
-            new HookLogins(() -> hooks().acquire()),
-            this::secret,
-            clock);
+    if (config.access().usersFile().isPresent()) {
+      // An invalid file must be reported before the data directory is touched.
+      var _ = new UsersFile(config.access().usersFile().get());
+    }
     DataDirectory.prepare(config.node().dataDir());
     this.dataLock = DataDirectoryLock.take(config.node().dataDir());
     this.token = AdminToken.create(config.node().dataDir());
     String helo = config.delivery().helo().orElse(config.smtp().getFirst().hostname());
-    ZoneAdapter zones =
-        new ZoneAdapter(
-            config.node().id(), sink, this::queue, this::delivery, this::applyAssignment);
-    this.queue =
-        new Queue(
-            settings(config),
-            clock,
-            claimed ->
-                deliveryHooks()
-                    .offer(
-                        suppressed()
-                            .filter(new QueueDeliveryAdapter(queue(), replies).claims(claimed)),
-                        delivery()::offer),
-            zones,
-            onFatalError);
+    this.queue = Queue.open(settings(config), clock, onFatalError);
     SecretsKey secretsKey = SecretsKey.open(config.secretsKeyFile());
     SecretsKeyAgreement agreement =
         new SecretsKeyAgreement(
             config.node().id(),
             secretsKey,
             config.node().secretsKeyFile().isPresent(),
-            queue::entries,
+            queue.entries(),
             this::liveNodes);
-    this.secrets = new SecretStore(secretsKey, agreement, queue::entries);
-    this.dkimKeys = new DkimKeys(secretsKey, agreement, queue::entries, clock);
-    this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue::entries, clock);
-    this.forwardedSenders =
-        new SrsSenders(() -> queue.assignment().map(NodeAssignment::settings), secrets, clock);
+    this.secrets = new SecretStore(secretsKey, agreement, queue.entries());
+    this.dkimKeys = new DkimKeys(secretsKey, agreement, queue.entries(), clock);
+    this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue.entries(), clock);
+    this.forwardedSenders = new SrsSenders(queue::settings, secrets, clock);
+    HeapBudget heap = HeapBudget.ofHeap();
+    Spool spool =
+        new Spool(
+            config.node().dataDir(),
+            config.queue().minFreeBytes(),
+            Runtime.getRuntime().maxMemory() / SPOOL_HEAP_DIVISOR);
+    this.hooks =
+        new Hooks(
+            config.node().id(),
+            spool,
+            new PluginFiles(directory.resolve("plugins")),
+            secrets::get,
+            new ContentChecks(secrets::get, config.smtp().getFirst().hostname(), metrics),
+            forwardedSenders,
+            providedKeys::store,
+            metrics);
+    this.access =
+        new AccessControl(
+            config.access(),
+            providedKeys::store,
+            queue.entries(),
+            new HookLogins(hooks::acquire),
+            secrets::get,
+            clock);
     DkimKeySelector signingKeys =
         new DkimKeySelector(
             dkimKeys,
@@ -280,15 +288,15 @@ public final class Node implements AutoCloseable {
             claim -> forwardedSenders.isForwarded(claim.message().sender(), claim.zone()),
             config.node().id());
     queue.entries().onChange(signingKeys);
-    QueueDeliveryAdapter adapter = new QueueDeliveryAdapter(queue, replies);
-    this.suppressionList = new SuppressionList(queue::entries, this::suppressionSettings, clock);
+    this.adapter = new QueueDeliveryAdapter(queue, replies);
+    this.suppressionList = new SuppressionList(queue.entries(), this::suppressionSettings, clock);
     queue.entries().onChange(suppressionList);
     this.work =
         new DeliveryWork(
             config.node().id(), config.node().dataDir(), queue::reportIncident, metrics);
     this.deliveryHooks =
         new DeliveryHooks(
-            () -> hooks().acquire(),
+            hooks::acquire,
             this::sources,
             zone -> router().zones().contains(zone),
             adapter,
@@ -296,11 +304,10 @@ public final class Node implements AutoCloseable {
             work);
     this.automaticSuppression =
         new AutomaticSuppression(
-            suppressionList, deliveryHooks, this::suppressionSettings, queue::entries, clock);
-    this.returnPaths =
-        new SignedReturnPaths(
-            () -> queue.assignment().map(NodeAssignment::settings), secrets, clock);
+            suppressionList, deliveryHooks, this::suppressionSettings, queue.entries(), clock);
+    this.returnPaths = new SignedReturnPaths(queue::settings, secrets, clock);
 
+    DemandAdapter demand = new DemandAdapter(queue);
     DeliveryProbes probes = new DeliveryProbes(automaticSuppression);
     this.delivery =
         new DeliveryEngine(
@@ -312,7 +319,7 @@ public final class Node implements AutoCloseable {
                 false,
                 new TlsSettings(
                     Authorities.load(config.delivery().authorities()),
-                    new ReplicatedStsPolicies(() -> queue().entries(), clock),
+                    new ReplicatedStsPolicies(queue.entries(), clock),
                     HTTPS_PORT,
                     secrets),
                 new EnvelopeSenders(returnPaths, forwardedSenders)),
@@ -320,10 +327,10 @@ public final class Node implements AutoCloseable {
             new SigningContentConverter(signingKeys, work, clock, metrics),
             queue::leaseAlive,
             probes,
-            zones,
-            zones,
+            demand,
+            demand,
             replies,
-            new RefusalAdapter(config.node().id(), this::queue),
+            new RefusalAdapter(config.node().id(), queue),
             metrics);
     this.watchdog =
         new ProgressWatchdog(
@@ -337,7 +344,7 @@ public final class Node implements AutoCloseable {
         new SuppressionFilter(
             suppressionList,
             adapter,
-            matching -> delivery().returnWaiting(matching, SUPPRESSION_CHANGED),
+            matching -> delivery.returnWaiting(matching, SUPPRESSION_CHANGED),
             metrics);
     queue.entries().onChange(suppressed);
     this.dkimTasks =
@@ -345,7 +352,7 @@ public final class Node implements AutoCloseable {
             dkimKeys,
             providedKeys,
             agreement,
-            queue::entries,
+            queue.entries(),
             delivery.dns(),
             directory.resolve("keys"),
             clock);
@@ -359,7 +366,7 @@ public final class Node implements AutoCloseable {
     this.clusterLog = new ClusterLog(config.node().id(), queue);
     this.recipientProbe =
         new RecipientProbe(config.node().id(), probes, delivery, queue, this::router);
-    HeloNames heloNames = new HeloNames(config.node().id(), helo, queue::entries);
+    HeloNames heloNames = new HeloNames(config.node().id(), helo, queue.entries());
     this.domainCheck =
         DomainCheck.of(delivery.dns(), queue, this::router, heloNames, Node.dkimRecords(dkimKeys));
     this.domainMonitor = new DomainMonitor(domainCheck, heloNames, queue, clock, metrics);
@@ -378,7 +385,7 @@ public final class Node implements AutoCloseable {
             webhookControl,
             domainMonitor,
             this::noticesWithoutWebhooks,
-            new TestMessages(config, uploads, this::router, () -> hooks().acquire(), access, clock),
+            new TestMessages(config, uploads, this::router, hooks::acquire, access, clock),
             InstantSource.system());
     this.notificationSender =
         new NotificationSender(
@@ -390,23 +397,7 @@ public final class Node implements AutoCloseable {
             clock,
             metrics);
     ReportRecorder reports = new ReportRecorder(queue, replies, automaticSuppression);
-    HeapBudget heap = HeapBudget.ofHeap();
-    Spool spool =
-        new Spool(
-            config.node().dataDir(),
-            config.queue().minFreeBytes(),
-            Runtime.getRuntime().maxMemory() / SPOOL_HEAP_DIVISOR);
-    this.hooks =
-        new Hooks(
-            config.node().id(),
-            spool,
-            new PluginFiles(directory.resolve("plugins")),
-            this::secret,
-            new ContentChecks(secrets::get, config.smtp().getFirst().hostname(), metrics),
-            forwardedSenders,
-            order -> providedKeys().store(order),
-            metrics);
-    this.audit = new AuditEntries(queue::entries, InstantSource.system(), config.node().id());
+    this.audit = new AuditEntries(queue.entries(), InstantSource.system(), config.node().id());
     this.api =
         new HttpApi(
             config,
@@ -443,12 +434,7 @@ public final class Node implements AutoCloseable {
       SmtpConfig listener = config.reportListener().get();
       ReportProcessor processor =
           new ReportProcessor(
-              this::reportSettings,
-              returnPaths,
-              forwardedSenders,
-              this::queue,
-              reports,
-              this::router);
+              this::reportSettings, returnPaths, forwardedSenders, queue, reports, this::router);
       smtp.add(
           new SmtpListener(
               listener,
@@ -474,10 +460,6 @@ public final class Node implements AutoCloseable {
         .toList();
   }
 
-  private DeliveryHooks deliveryHooks() {
-    return deliveryHooks;
-  }
-
   private void orderAfterClaim(Claim claim, DeliveryOrders.Action action, String reason)
       throws QueueException {
     queue
@@ -498,10 +480,6 @@ public final class Node implements AutoCloseable {
         .toList();
   }
 
-  private Hooks hooks() {
-    return hooks;
-  }
-
   private Router router() {
     return router;
   }
@@ -509,7 +487,7 @@ public final class Node implements AutoCloseable {
   private RewritingRpc rewritingTrial() {
     return new RewritingRpc(
         config.smtp().getFirst(),
-        () -> queue.assignment().map(NodeAssignment::settings),
+        queue::settings,
         hooks::rewriting,
         document -> SrsSenders.of(document, secrets, InstantSource.system()));
   }
@@ -527,23 +505,11 @@ public final class Node implements AutoCloseable {
             .toList();
   }
 
-  private ProvidedKeys providedKeys() {
-    return providedKeys;
-  }
-
-  private Optional<byte[]> secret(String name) throws IOException {
-    return secrets.get(name);
-  }
-
   private List<String> liveNodes() {
     return queue.cluster().nodes().values().stream()
         .filter(NodeRecord::live)
         .map(NodeRecord::name)
         .toList();
-  }
-
-  private Queue queue() {
-    return queue;
   }
 
   private SuppressionSettings suppressionSettings() {
@@ -554,10 +520,7 @@ public final class Node implements AutoCloseable {
   }
 
   private Optional<ReportSettings> reportSettings() {
-    return queue
-        .assignment()
-        .map(NodeAssignment::settings)
-        .flatMap(document -> document.reports().or(() -> srsDomain(document)));
+    return queue.settings().flatMap(document -> document.reports().or(() -> srsDomain(document)));
   }
 
   /** Each domain that receives mail needs a postmaster (RFC 5321 4.5.1), also the one of SRS. */
@@ -573,14 +536,6 @@ public final class Node implements AutoCloseable {
         .map(SrsSettings::domain)
         .filter(domain -> !postmaster.endsWith("@" + domain))
         .map(domain -> new ReportSettings(domain, postmaster, List.of(), false));
-  }
-
-  private SuppressionFilter suppressed() {
-    return suppressed;
-  }
-
-  private DeliveryEngine delivery() {
-    return delivery;
   }
 
   /** Returns the settings of the queue. */
@@ -620,7 +575,9 @@ public final class Node implements AutoCloseable {
     delivery.dns().logDnssec();
     // Without connections to other nodes, the start does not end.
     certificateNotice().ifPresent(LOG::warn);
-    queue.start(work::reportCrash);
+    queue.start(
+        claimed -> deliveryHooks.offer(suppressed.filter(adapter.claims(claimed)), delivery::offer),
+        new ZoneAdapter(config.node().id(), sink, queue, delivery, work, this::applyAssignment));
     watchdog.start();
     shedder.start();
     joins.renewCertificate();
@@ -652,8 +609,7 @@ public final class Node implements AutoCloseable {
                 new SuppressionService(suppressionList),
                 traffic,
                 new WebhookService(webhookControl, queue, InstantSource.system()),
-                new AccountService(
-                    access.accounts(), access.authenticator().sessions(), audit, config)),
+                new AccountService(access.accounts(), access.sessions(), audit, config)),
             audit);
     HttpServers httpServers =
         new HttpServers(
@@ -748,7 +704,7 @@ public final class Node implements AutoCloseable {
   private void registerCalls(ServerBuilder server, AdminServices adminServices) {
     api.register(server, adminServices.forAccounts());
     new SessionCalls(
-            access.authenticator().sessions(),
+            access.sessions(),
             (account, address) -> audit.add(account, address, "begin session", account))
         .register(server);
   }

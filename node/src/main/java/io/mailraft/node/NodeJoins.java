@@ -63,8 +63,8 @@ final class NodeJoins implements AutoCloseable {
     this.secretsKey = secretsKey;
     InstantSource clock = queue.clusterClock();
     String node = config.node().id();
-    this.authority = new ClusterAuthority(secretsKey, agreement, queue::entries, clock);
-    this.tokens = new JoinTokens(queue::entries, name -> queue.members().member(name), clock);
+    this.authority = new ClusterAuthority(secretsKey, agreement, queue.entries(), clock);
+    this.tokens = new JoinTokens(queue.entries(), name -> queue.members().member(name), clock);
     this.certificate =
         new CertificateRenewal(
             node,

@@ -1,6 +1,5 @@
 package io.mailraft.queue;
 
-import io.mailraft.api.actions.RefusalReport;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.link.NodeAnswer;
@@ -33,7 +32,6 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.grants.SlotRequestThread;
-import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
@@ -67,6 +65,7 @@ import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.replica.MembershipTask;
 import io.mailraft.queue.replica.MessageContent;
 import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.NodeRequests;
 import io.mailraft.queue.replica.RecordCompatibility;
 import io.mailraft.queue.replica.ReplicaComparison;
 import io.mailraft.queue.replica.ReplicaHealth;
@@ -107,8 +106,9 @@ import java.util.function.Consumer;
  * claimed deliveries to the delivery engine, and the engine reports their outcomes with {@link
  * #report}.
  *
- * <p>Calls reach the leaders of the Raft groups on any node. Call {@link #start} first. The queue
- * is ready when the future of {@link #joined} completes.
+ * <p>Calls reach the leaders of the Raft groups on any node. A queue is opened, then the parts that
+ * use it are created, and then {@link #start} gets their callbacks. The queue is ready when the
+ * future of {@link #joined} completes.
  */
 public final class Queue implements MessageSubmission, AutoCloseable {
   /** Longest time without a leader that counts as an election. */
@@ -123,7 +123,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   private final QueueSettings settings;
   private final InstantSource clock;
-  private final Host host;
+
   private final NodeReplicas replicas;
   private final NodeLease lease;
   private final AssignmentFollower assignments;
@@ -139,7 +139,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private final DrainOrders drains;
   private final ClusterMembers members;
   private final OutcomeJournal journal;
-  private final Consumer<List<ClaimedDelivery>> claims;
+
   private final ClaimReceivers claimReceivers = new ClaimReceivers();
   private final List<OutcomeReporter> reporters = new CopyOnWriteArrayList<>();
   private final DiskSpaceMonitor disk;
@@ -150,26 +150,21 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private volatile boolean accepting = true;
 
   /**
-   * Opens the databases and logs. Does not join the cluster yet.
+   * Opens the databases and logs. Opens no port, and does not join the cluster yet.
    *
-   * @param claims accepts a list of claimed deliveries as a whole, or throws and accepts none;
-   *     called on one thread per shard
-   * @param host applies the assignments of this node
    * @param broken called once, with the error, if a replica has failed; the process should then
    *     exit
    * @throws IOException if the data directory cannot be used; the message contains the remedy
    */
-  public Queue(
-      QueueSettings settings,
-      InstantSource clock,
-      Consumer<List<ClaimedDelivery>> claims,
-      Host host,
-      Consumer<Throwable> broken)
+  public static Queue open(QueueSettings settings, InstantSource clock, Consumer<Throwable> broken)
+      throws IOException {
+    return new Queue(settings, clock, broken);
+  }
+
+  private Queue(QueueSettings settings, InstantSource clock, Consumer<Throwable> broken)
       throws IOException {
     this.settings = settings;
     this.clock = clock;
-    this.host = host;
-    this.claims = claims;
     this.disk = new DiskSpaceMonitor(settings.node().dataDir(), settings.queue().minFreeBytes());
     // Must be first: the code below creates the directory that marks the data directory as used.
     IdHighWaterMark idMark =
@@ -178,18 +173,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             Files.exists(NodeReplicas.directory(settings)),
             clock.millis());
     this.traffic = TrafficFile.open(settings.node().dataDir().resolve("traffic"));
+    ControlStateMachine control = new ControlStateMachine();
+    this.assignments = new AssignmentFollower(control, settings.node().id());
     this.replicas =
-        new NodeReplicas(
-            settings,
-            clock,
-            disk,
-            this::spacing,
-            this::document,
-            this::onRefusals,
-            host::explain,
-            host::answer,
-            traffic.history(),
-            broken);
+        new NodeReplicas(settings, clock, disk, control, assignments, traffic.history(), broken);
     this.documents = new ClusterDocuments(replicas.controlClient(), replicas.control());
     this.entries = new KeyValueStore(replicas.controlClient(), replicas.control());
     this.confirmation =
@@ -214,10 +201,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             clock);
     suspensions.onTimeOver(
         target -> selectionOrders.retryResumed(target, "mailraft", "its time is over"));
-    this.drains = new DrainOrders(entries, replicas.control(), this::document, clock);
+    this.drains = new DrainOrders(entries, replicas.control(), assignments::settings, clock);
     this.members = new ClusterMembers(entries, drains, replicas, clock);
     this.journal = new OutcomeJournal(settings.node().dataDir().resolve("outcomes"));
-    replicas.shards().forEach(this::serve);
+
     this.lease =
         new NodeLease(
             replicas.controlClient(),
@@ -226,8 +213,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             ThreadLocalRandom.current().nextLong(),
             RecordCompatibility.withRecordKinds(settings.addresses()),
             settings.cluster().leaseTerm(),
-            System::nanoTime,
-            this::onLease);
+            System::nanoTime);
     this.throttles = new ThrottleClient(replicas.controlClient(), replicas.control(), lease::held);
     this.quotaClient =
         new QuotaClient(
@@ -236,9 +222,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             lease::held,
             this::quotas,
             settings.queue().submitTimeout());
-    this.assignments =
-        new AssignmentFollower(
-            replicas.control(), settings.node().id(), host, lease::assignmentApplied);
+
     // Not on the common pool: it can have a single thread, which other tasks may block.
     this.ids =
         lease
@@ -252,7 +236,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   }
 
   /** Creates the receiver of claims and the reporter of outcomes for the next shard. */
-  private OutcomeReporter serve(Shard shard) {
+  private OutcomeReporter serve(Shard shard, Consumer<List<ClaimedDelivery>> claims) {
     LeaderClient client = replicas.shardClient(shard.number());
     ClaimReceiver receiver =
         new ClaimReceiver(shard.number() + 1, client, shard, claims, replicas.timer());
@@ -269,23 +253,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     claimReceivers.onLease(held);
   }
 
-  private Optional<SlotSpacing> spacing(String counter) {
-    return assignments
-        .current()
-        .flatMap(
-            now ->
-                now.actions()
-                    .slowDown(counter)
-                    .flatMap(SlotSpacing::of)
-                    .or(() -> SlotSpacing.of(now.settings(), counter, clock.instant())));
-  }
-
-  private void onRefusals(RefusalReport report) {
-    actions.onReport(report);
-  }
-
   /** Asks for claims that an operator's order waits for. Otherwise they could wait for hours. */
-  private void returnOrderedClaims() {
+  private void returnOrderedClaims(Host host) {
     Optional<NodeLease.Lease> held = lease.held();
     if (held.isPresent()) {
       Set<DeliveryId> claims = new HashSet<>();
@@ -308,12 +277,13 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     }
   }
 
-  private Optional<ClusterDocumentSettings> document() {
-    return assignments.current().map(NodeAssignment::settings);
+  /** Returns the settings of the cluster document, as {@link CurrentSettings} does. */
+  public Optional<ClusterDocumentSettings> settings() {
+    return assignments.settings();
   }
 
   private Quotas quotas() {
-    return document().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE);
+    return settings().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE);
   }
 
   private MessageIdGenerator messageIdGenerator(
@@ -349,30 +319,25 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * Starts the replicas, reports the outcomes that an earlier process left in the journal, then
    * joins the cluster.
    *
+   * @param claims accepts a list of claimed deliveries as a whole, or throws and accepts none;
+   *     called on one thread per shard
+   * @param host applies the assignments of this node
    * @throws IOException if the Raft port cannot be used
    */
-  public void start() throws IOException {
-    start(() -> {});
-  }
-
-  /**
-   * Starts like {@link #start()}.
-   *
-   * @param beforeJoin can report incidents, which are then counted before claims return
-   */
-  public void start(Runnable beforeJoin) throws IOException {
-    assignments.start();
+  public void start(Consumer<List<ClaimedDelivery>> claims, Host host) throws IOException {
+    replicas.shards().forEach(shard -> serve(shard, claims));
+    assignments.start(host, lease::assignmentApplied);
     traffic.start();
     replicas.every(Duration.ofSeconds(1), confirmation::review);
     throttles.thread().start();
     quotaClient.thread().start();
-    replicas.start();
+    replicas.start(new NodeRequests(actions::onReport, host::explain, host::answer));
     replicas.every(MembershipTask.INTERVAL, members::review);
     replicas.every(SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     replicas.every(ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
     replicas.every(REFUSAL_REPORT_INTERVAL, this::reportRefusals);
     replicas.every(ORDER_REVIEW_INTERVAL, selectionOrders::reviewIfLeading);
-    replicas.every(ORDERED_CLAIMS_INTERVAL, this::returnOrderedClaims);
+    replicas.every(ORDERED_CLAIMS_INTERVAL, () -> returnOrderedClaims(host));
     Map<Long, Outcomes> left = journal.open();
     reporters.forEach(OutcomeReporter::start);
     left.forEach(
@@ -384,8 +349,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             journal.remove(ticket);
           }
         });
-    replicas.followShards(shard -> serve(shard).start());
-    beforeJoin.run();
+    replicas.followShards(shard -> serve(shard, claims).start());
+    host.beforeJoin();
     Thread.ofVirtual().name("join").start(this::join);
   }
 
@@ -405,7 +370,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
       Thread.currentThread().interrupt();
       return;
     }
-    lease.start();
+    lease.start(this::onLease);
     // After the format level was raised, because the first document uses the newest format.
     var _ = ids.thenRun(() -> documents.seed(settings.documentSeed(), settings.node().id()));
   }
@@ -453,12 +418,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   @Override
   public List<NotificationSettings.Reason> notificationReasons() {
-    return document().orElse(ClusterDocumentSettings.NONE).notifications().byDefault();
+    return settings().orElse(ClusterDocumentSettings.NONE).notifications().byDefault();
   }
 
   @Override
   public boolean forwards(String senderDomain, String zone) {
-    return document().filter(current -> current.forwards(senderDomain, zone)).isPresent();
+    return settings().filter(current -> current.forwards(senderDomain, zone)).isPresent();
   }
 
   @Override
@@ -508,6 +473,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
      * return these claims unless an attempt has begun. Must not block.
      */
     default void returnClaims(Set<DeliveryId> claims) {}
+
+    /**
+     * Called once during the start. Incidents that the node reports here are counted before the
+     * claims of its previous process return to the queue.
+     */
+    default void beforeJoin() {}
   }
 
   /** Returns the node that leads the shard of a message; empty if the leader is unknown. */

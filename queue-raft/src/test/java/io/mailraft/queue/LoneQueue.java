@@ -56,19 +56,19 @@ public final class LoneQueue {
 
   /** Like {@link #start(Path)}, with a number of shards. */
   public static Queue start(Path directory, int shards) throws Exception {
-    Queue queue = of(directory, new IdleHost(), shards);
-    queue.start();
+    Queue queue = open(directory, shards);
+    queue.start(_ -> {}, new IdleHost());
     queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     return queue;
   }
 
-  /** Returns a queue that is not started and passes no claims to delivery. */
-  public static Queue of(Path directory, Queue.Host host) throws IOException {
-    return of(directory, host, 1);
+  /** Returns a queue that is not started. */
+  public static Queue open(Path directory) throws IOException {
+    return open(directory, 1);
   }
 
-  private static Queue of(Path directory, Queue.Host host, int shards) throws IOException {
-    return new Queue(
+  private static Queue open(Path directory, int shards) throws IOException {
+    return Queue.open(
         new QueueSettings(
             new NodeConfig("n1", directory, List.of()),
             new ClusterConfig(
@@ -92,8 +92,6 @@ public final class LoneQueue {
             NodeAddresses.newBuilder().setReplyRules(REPLY_RULES).build(),
             "zones: {}\n"),
         InstantSource.system(),
-        claims -> {},
-        host,
         _ -> {});
   }
 }

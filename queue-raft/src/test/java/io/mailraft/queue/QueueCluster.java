@@ -216,10 +216,10 @@ public final class QueueCluster implements AutoCloseable {
   public Queue open(String node) throws IOException {
     Files.createDirectories(data(node));
     Sink sink = sink(node);
-    Queue queue = new Queue(settings(node), this::now, sink::take, sink, sink::broken);
+    Queue queue = Queue.open(settings(node), this::now, sink::broken);
     sink.bind(queue);
     running.put(node, queue);
-    queue.start();
+    queue.start(sink::take, sink);
     queue.setZoneDemand(ZONE, WANTED);
     return queue;
   }

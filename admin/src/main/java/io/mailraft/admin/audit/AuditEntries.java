@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +42,7 @@ public final class AuditEntries implements AuditLog {
   /** Entries about failed changes that wait at a time. Further ones are only in the node's log. */
   private static final int FAILURES_WAITING_MAX = 100;
 
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final InstantSource clock;
   private final String node;
   private final AtomicInteger added = new AtomicInteger();
@@ -53,7 +52,7 @@ public final class AuditEntries implements AuditLog {
   /**
    * @param node name of this node
    */
-  public AuditEntries(Supplier<KeyValueStore> entries, InstantSource clock, String node) {
+  public AuditEntries(KeyValueStore entries, InstantSource clock, String node) {
     this.entries = entries;
     this.clock = clock;
     this.node = node;
@@ -137,9 +136,7 @@ public final class AuditEntries implements AuditLog {
                 Long.MAX_VALUE - entry.getTimeMillis(), ThreadLocalRandom.current().nextInt());
     try {
       var _ =
-          entries
-              .get()
-              .write(List.of(new Change(NAMESPACE, key, Optional.of(entry.toByteString()), 0)));
+          entries.write(List.of(new Change(NAMESPACE, key, Optional.of(entry.toByteString()), 0)));
       if (added.getAndIncrement() % DELETION_INTERVAL == 0 && deleting.tryAcquire()) {
         Thread.ofVirtual().name("audit-deletion").start(this::deleteOld);
       }
@@ -154,7 +151,7 @@ public final class AuditEntries implements AuditLog {
     List<KeyValueTable.Row> page;
     try {
       do {
-        page = entries.get().list(NAMESPACE, "", last, PAGE);
+        page = entries.list(NAMESPACE, "", last, PAGE);
         for (KeyValueTable.Row row : page) {
           retention.add(
               entry(row), new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()));
@@ -164,7 +161,7 @@ public final class AuditEntries implements AuditLog {
       List<Change> surplus = retention.surplus();
       for (int i = 0; i < surplus.size(); i += PAGE) {
         // Fails if another node deletes them just now.
-        var _ = entries.get().write(surplus.subList(i, Math.min(surplus.size(), i + PAGE)));
+        var _ = entries.write(surplus.subList(i, Math.min(surplus.size(), i + PAGE)));
       }
     } catch (QueueException | RuntimeException e) {
       LOG.debug("old entries of the audit log not deleted", e);
@@ -195,7 +192,7 @@ public final class AuditEntries implements AuditLog {
     String last = before;
     List<KeyValueTable.Row> page;
     do {
-      page = entries.get().list(NAMESPACE, "", last, PAGE);
+      page = entries.list(NAMESPACE, "", last, PAGE);
       for (KeyValueTable.Row row : page) {
         AuditEntry full = entry(row);
         AuditEntry entry =

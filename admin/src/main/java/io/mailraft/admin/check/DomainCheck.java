@@ -69,7 +69,8 @@ public final class DomainCheck {
                                 router.get(),
                                 queue.cluster(),
                                 SystemSource.defaults(),
-                                heloNames)
+                                heloNames.node(),
+                                heloNames::of)
                             .of(domain))
                 .orElse(List.of()),
         keys);

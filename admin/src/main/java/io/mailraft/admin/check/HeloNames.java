@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import java.util.function.Supplier;
 
 /**
  * Names in EHLO of all nodes, for sources without a name of their own. Each node publishes its name
@@ -13,12 +12,12 @@ import java.util.function.Supplier;
  * @param node name of this node
  * @param helo its name in EHLO
  */
-public record HeloNames(String node, String helo, Supplier<KeyValueStore> entries) {
+public record HeloNames(String node, String helo, KeyValueStore entries) {
   private static final String NAMESPACE = "helo-names";
 
   /** Publishes the name of this node. Writes nothing if it has not changed. */
   void publish() throws QueueException {
-    entries.get().put(NAMESPACE, node, ByteString.copyFromUtf8(helo));
+    entries.put(NAMESPACE, node, ByteString.copyFromUtf8(helo));
   }
 
   /** Returns the name of a node; empty if it has not published one yet. */
@@ -27,7 +26,6 @@ public record HeloNames(String node, String helo, Supplier<KeyValueStore> entrie
       return helo;
     }
     return entries
-        .get()
         .get(NAMESPACE, other)
         .map(KeyValueTable.Row::value)
         .map(ByteString::toStringUtf8)

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -28,14 +29,16 @@ import java.util.stream.Collectors;
  * @param router current routing rules
  * @param cluster nodes with their addresses
  * @param defaultSources addresses that this node uses if {@code node.addresses} is not set
- * @param heloNames names in EHLO of the nodes
+ * @param self name of this node
+ * @param heloNames returns the name in EHLO of a node
  */
 record SenderSources(
     Map<String, ZoneConfig> zones,
     Router router,
     ClusterState cluster,
     List<InetAddress> defaultSources,
-    HeloNames heloNames) {
+    String self,
+    UnaryOperator<String> heloNames) {
   /** Returns the sources, each pair of public address and HELO name once. */
   List<SenderSource> of(String domain) {
     List<SenderSource> sources = new ArrayList<>();
@@ -89,7 +92,7 @@ record SenderSources(
         for (InetAddress address : own) {
           // The address of a node that has only one can change, as in containers.
           String entry = entry(own.size() == 1 ? node.name() : address.getHostAddress());
-          sources.add(new SenderSource(entry, address, heloNames.of(node.name()), zone.name()));
+          sources.add(new SenderSource(entry, address, heloNames.apply(node.name()), zone.name()));
         }
       }
     }
@@ -98,8 +101,7 @@ record SenderSources(
       defaultSources.forEach(
           address ->
               sources.add(
-                  new SenderSource(
-                      entry(heloNames.node()), address, heloNames.helo(), zone.name())));
+                  new SenderSource(entry(self), address, heloNames.apply(self), zone.name())));
     }
   }
 
@@ -119,7 +121,7 @@ record SenderSources(
             node ->
                 node.name().equals(source) || node.addresses().getSourcesList().contains(source))
         .findFirst()
-        .map(node -> heloNames.of(node.name()))
+        .map(node -> heloNames.apply(node.name()))
         .orElse("");
   }
 

@@ -91,8 +91,7 @@ public final class EffectiveSettingsRpc {
 
   private ZoneConfig zone(String name) {
     return queue
-        .assignment()
-        .map(NodeAssignment::settings)
+        .settings()
         .flatMap(settings -> Optional.ofNullable(settings.zones().get(name)))
         .orElseThrow(
             () ->

@@ -5,7 +5,6 @@ import io.mailraft.api.admin.QuotaResponse;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.QuotaUsage;
@@ -38,12 +37,7 @@ public final class QuotaRpc {
               + NAME_CHARS_MAX
               + " visible characters");
     }
-    Quotas quotas =
-        queue
-            .assignment()
-            .map(NodeAssignment::settings)
-            .map(ClusterDocumentSettings::quotas)
-            .orElse(Quotas.NONE);
+    Quotas quotas = queue.settings().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE);
     QuotaTable table = queue.control().quotas();
     long now = clock.millis();
     List<QuotaUsage> usages =

@@ -58,8 +58,7 @@ public final class ClusterNotices {
     }
     sharedPools().ifPresent(all::add);
     queue
-        .assignment()
-        .map(NodeAssignment::settings)
+        .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));
     queue
         .documentConfirmation()
@@ -76,7 +75,7 @@ public final class ClusterNotices {
    */
   private Optional<String> sharedPools() {
     ClusterState cluster = queue.cluster();
-    Optional<ClusterDocumentSettings> document = queue.assignment().map(NodeAssignment::settings);
+    Optional<ClusterDocumentSettings> document = queue.settings();
     if (document.isEmpty() || cluster.document().exclusivePools()) {
       return Optional.empty();
     }

@@ -9,6 +9,7 @@ import io.mailraft.api.admin.TestRewritingResponse;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.ingress.submission.ClientEnvelope;
@@ -36,10 +37,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** Handler of {@code mailraft config test-rewriting}. */
 public final class RewritingRpc {
@@ -47,7 +46,7 @@ public final class RewritingRpc {
   private static final String PROTOCOL = "LOCAL";
 
   private final SmtpConfig listener;
-  private final Supplier<Optional<ClusterDocumentSettings>> current;
+  private final CurrentSettings current;
   private final BiFunction<ClusterDocumentSettings, SrsSenders, HookChain> hooks;
   private final Function<ClusterDocumentSettings, SrsSenders> senders;
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
@@ -60,7 +59,7 @@ public final class RewritingRpc {
    */
   public RewritingRpc(
       SmtpConfig listener,
-      Supplier<Optional<ClusterDocumentSettings>> current,
+      CurrentSettings current,
       BiFunction<ClusterDocumentSettings, SrsSenders, HookChain> hooks,
       Function<ClusterDocumentSettings, SrsSenders> senders) {
     this.listener = listener;

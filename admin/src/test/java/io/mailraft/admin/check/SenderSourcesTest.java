@@ -51,12 +51,8 @@ class SenderSourcesTest {
             new ClusterState(
                 1, Map.of("n1", node), new ClusterDocument(1, ZONES, "", 0, "", Map.of(), true)),
             List.of(InetAddress.ofLiteral("192.0.2.99")),
-            new HeloNames(
-                "n1",
-                "mail.example.com",
-                () -> {
-                  throw new AssertionError("the name of this node is known");
-                }))
+            "n1",
+            Map.of("n1", "mail.example.com")::get)
         .of(domain).stream()
             .map(
                 source ->

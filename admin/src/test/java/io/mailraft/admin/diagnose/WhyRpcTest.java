@@ -83,9 +83,9 @@ class WhyRpcTest {
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    Queue queue = LoneQueue.of(directory, host);
+    Queue queue = LoneQueue.open(directory);
     opened = Optional.of(queue);
-    queue.start();
+    queue.start(_ -> {}, host);
     queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     assertThat(queue.documents().await(1, TIMEOUT)).isTrue();
     Await.until(

@@ -49,7 +49,7 @@ public final class ReportProcessor {
 
   private final Supplier<Optional<ReportSettings>> settings;
   private final SignedReturnPaths returnPaths;
-  private final Supplier<Queue> queue;
+  private final Queue queue;
   private final ReportRecorder recorder;
   private final Supplier<Router> router;
   private final SrsSenders forwarded;
@@ -67,7 +67,7 @@ public final class ReportProcessor {
       Supplier<Optional<ReportSettings>> settings,
       SignedReturnPaths returnPaths,
       SrsSenders forwarded,
-      Supplier<Queue> queue,
+      Queue queue,
       ReportRecorder recorder,
       Supplier<Router> router) {
     this.settings = settings;
@@ -165,13 +165,13 @@ public final class ReportProcessor {
    * known deliveries, because bounces and complaints must not wait.
    */
   void requireDiskSpace() throws QueueException {
-    if (queue.get().isDiskLow()) {
+    if (queue.isDiskLow()) {
       throw new QueueException(Reason.DISK_FULL, "too little disk space for reports");
     }
   }
 
   private Optional<Subject> subject(ReturnPath path) {
-    MessageHistory history = queue.get().history();
+    MessageHistory history = queue.history();
     Optional<MessageSummary> message = history.message(path.message());
     return message.flatMap(
         found ->

@@ -1,6 +1,7 @@
 package io.mailraft.feedback.report;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ReturnPaths;
@@ -15,7 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +38,7 @@ public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
   /** Validity from the time at which the message was to be sent. Complaints can take weeks. */
   private static final int VALID_DAYS = 60;
 
-  private final Supplier<Optional<ClusterDocumentSettings>> document;
+  private final CurrentSettings document;
   private final SecretStore secrets;
   private final InstantSource clock;
   private final ScheduledExecutorService thread =
@@ -52,10 +52,7 @@ public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
   /**
    * @param document current cluster document; empty before the node has read one
    */
-  public SignedReturnPaths(
-      Supplier<Optional<ClusterDocumentSettings>> document,
-      SecretStore secrets,
-      InstantSource clock) {
+  public SignedReturnPaths(CurrentSettings document, SecretStore secrets, InstantSource clock) {
     this.document = document;
     this.secrets = secrets;
     this.clock = clock;

@@ -60,10 +60,10 @@ final class SignedReturnPathsTest {
     Queue queue = LoneQueue.start(Files.createDirectory(directory.resolve("data")));
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     SecretsKeyAgreement agreement =
-        new SecretsKeyAgreement("n1", key, false, queue::entries, () -> List.of("n1"));
+        new SecretsKeyAgreement("n1", key, false, queue.entries(), () -> List.of("n1"));
     try (SignedReturnPaths paths =
         new SignedReturnPaths(
-            () -> Optional.of(document), new SecretStore(key, agreement, queue::entries), clock)) {
+            () -> Optional.of(document), new SecretStore(key, agreement, queue.entries()), clock)) {
       assertThat(paths.of(claim("default", "shop@example.com", Duration.ZERO))).isEmpty();
       assertThat(paths.check("bob")).isEqualTo(Validity.FORGED);
       assertThat(paths.check("bounce-" + "0".repeat(18) + "-1-1-" + "0".repeat(20)))

@@ -139,7 +139,7 @@ public final class HttpAuthenticator implements DecoratingHttpServiceFunction {
   }
 
   private Optional<ConsoleSessions.Session> session(String token, ServiceRequestContext context) {
-    return authenticator.sessions().find(token, context.clientAddress());
+    return authenticator.sessions().flatMap(all -> all.find(token, context.clientAddress()));
   }
 
   private HttpResponse respond(

@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -46,15 +45,14 @@ final class DeliveryDiagnostics {
   /** Most site and source pairs, and most users of connections, that an answer names. */
   private static final int NAMED_MAX = 5;
 
-  private final Supplier<Queue> queue;
-  private final Supplier<DeliveryEngine> delivery;
+  private final Queue queue;
+  private final DeliveryEngine delivery;
   private final InstantSource clock;
 
   /**
    * @param clock wall clock, because the answer contains times, and warm-up limits are per day
    */
-  DeliveryDiagnostics(
-      Supplier<Queue> queue, Supplier<DeliveryEngine> delivery, InstantSource clock) {
+  DeliveryDiagnostics(Queue queue, DeliveryEngine delivery, InstantSource clock) {
     this.queue = queue;
     this.delivery = delivery;
     this.clock = clock;
@@ -66,7 +64,6 @@ final class DeliveryDiagnostics {
   CompletableFuture<Explained> explain(Explain question) {
     MessageId id = MessageId.of(question.getId());
     return delivery
-        .get()
         .progress(id.toString(), question.getSeq())
         .thenApply(
             progress ->
@@ -98,7 +95,7 @@ final class DeliveryDiagnostics {
 
   private List<Reason> unclaimed(Explain question) {
     String zone = question.getZone();
-    Optional<DomainStatus> known = delivery.get().domainStatus(zone, question.getDomain());
+    Optional<DomainStatus> known = delivery.domainStatus(zone, question.getDomain());
     if (known.isEmpty()) {
       return List.of();
     }
@@ -197,7 +194,7 @@ final class DeliveryDiagnostics {
   }
 
   private String users(String limit) {
-    List<ConnectionUsage> users = delivery.get().connectionUsage(limit);
+    List<ConnectionUsage> users = delivery.connectionUsage(limit);
     if (users.isEmpty()) {
       return "";
     }
@@ -215,7 +212,7 @@ final class DeliveryDiagnostics {
 
   /** Describes a connection limit: its setting and this node's share. */
   private String limit(String limit) {
-    Optional<NodeAssignment> assignment = queue.get().assignment();
+    Optional<NodeAssignment> assignment = queue.assignment();
     if (assignment.isEmpty()) {
       return limit;
     }
@@ -224,7 +221,7 @@ final class DeliveryDiagnostics {
       int share = assignment.get().connections().getOrDefault(zone, 0);
       return "all %d connections of zone %s on this node are in use".formatted(share, zone);
     }
-    int profiles = RuleVersions.common(queue.get().cluster().nodes().values());
+    int profiles = RuleVersions.common(queue.cluster().nodes().values());
     Optional<Throttle> throttle =
         assignment
             .get()
@@ -254,7 +251,7 @@ final class DeliveryDiagnostics {
     Map<String, NodeSlots.State> states = new HashMap<>();
     List<String> exhausted = new ArrayList<>();
     for (String counter : counters) {
-      Optional<NodeSlots.State> state = queue.get().sends().slots().state(dated(counter));
+      Optional<NodeSlots.State> state = queue.sends().slots().state(dated(counter));
       state.ifPresent(known -> states.put(counter, known));
       boolean usable = state.flatMap(NodeSlots.State::next).filter(Duration::isZero).isPresent();
       if (!usable) {
@@ -277,7 +274,6 @@ final class DeliveryDiagnostics {
     return "by "
         + counter
         + queue
-            .get()
             .assignment()
             .map(
                 assignment ->
@@ -321,7 +317,7 @@ final class DeliveryDiagnostics {
 
   /** Describes how many slots of a counter the control group has allocated to all nodes. */
   private String clusterUse(String counter) {
-    SlotTable slots = queue.get().control().slots();
+    SlotTable slots = queue.control().slots();
     if (counter.startsWith(Throttle.WARM_UP)) {
       long used = slots.next(dated(counter)).orElse(0);
       return budget(counter)
@@ -340,7 +336,6 @@ final class DeliveryDiagnostics {
   private Optional<Integer> budget(String counter) {
     LocalDate today = LocalDate.ofInstant(clock.instant(), ZoneOffset.UTC);
     return queue
-        .get()
         .assignment()
         .flatMap(
             assignment ->

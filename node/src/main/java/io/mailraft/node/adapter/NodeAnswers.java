@@ -20,19 +20,17 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /** Answers to questions of the nodes, this one included, about the mail that this node sends. */
 final class NodeAnswers {
   /** Maximum number of sites in an answer. */
   private static final int SITES_MAX = 500;
 
-  private final Supplier<Queue> queue;
-  private final Supplier<DeliveryEngine> delivery;
+  private final Queue queue;
+  private final DeliveryEngine delivery;
   private final DeliveryDiagnostics diagnostics;
 
-  NodeAnswers(
-      Supplier<Queue> queue, Supplier<DeliveryEngine> delivery, DeliveryDiagnostics diagnostics) {
+  NodeAnswers(Queue queue, DeliveryEngine delivery, DeliveryDiagnostics diagnostics) {
     this.queue = queue;
     this.delivery = delivery;
     this.diagnostics = diagnostics;
@@ -55,7 +53,7 @@ final class NodeAnswers {
       case CLAIMS ->
           CompletableFuture.completedFuture(
               NodeAnswer.newBuilder()
-                  .setClaims(ClaimsAnswer.newBuilder().setClaims(queue.get().held()))
+                  .setClaims(ClaimsAnswer.newBuilder().setClaims(queue.held()))
                   .build());
       case BODY_NOT_SET ->
           CompletableFuture.failedFuture(
@@ -66,7 +64,6 @@ final class NodeAnswers {
   private SitesAnswer sites(String zone) {
     List<ZoneSite> sites = new ArrayList<>();
     queue
-        .get()
         .assignment()
         .ifPresent(
             assignment ->
@@ -75,12 +72,11 @@ final class NodeAnswers {
                     .forEach(
                         name ->
                             delivery
-                                .get()
                                 .siteReports(name)
                                 .forEach(report -> sites.add(new ZoneSite(name, report)))));
     return SitesAnswer.newBuilder()
-        .setNotReady(queue.get().notReadyReason().orElse(""))
-        .setDiskFull(queue.get().isDiskFull())
+        .setNotReady(queue.notReadyReason().orElse(""))
+        .setDiskFull(queue.isDiskFull())
         .addAllSites(
             sites.stream()
                 .sorted(
@@ -123,7 +119,6 @@ final class NodeAnswers {
   private TraceAnswer trace(TraceQuestion question) {
     ConversationTracer.Lines read =
         delivery
-            .get()
             .tracer()
             .read(
                 question.getTrace(),

@@ -10,17 +10,16 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.operation.AutomaticActions;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** Adapter that passes refusals from delivery to the automatic actions of the cluster. */
 public final class RefusalAdapter implements RefusalListener {
   private final String self;
-  private final Supplier<Queue> queue;
+  private final Queue queue;
 
   /**
    * @param self name of this node
    */
-  public RefusalAdapter(String self, Supplier<Queue> queue) {
+  public RefusalAdapter(String self, Queue queue) {
     this.self = self;
     this.queue = queue;
   }
@@ -42,7 +41,6 @@ public final class RefusalAdapter implements RefusalListener {
             refusal.traffic().sentPerMinute(), refusal.traffic().acceptedPerMinute());
     for (AutomationRule rule : refusal.rules()) {
       queue
-          .get()
           .actions()
           .onRefusal(
               withDuration(rule),
@@ -58,9 +56,7 @@ public final class RefusalAdapter implements RefusalListener {
   private AutomationRule withDuration(AutomationRule rule) {
     Duration pause =
         queue
-            .get()
-            .assignment()
-            .map(NodeAssignment::settings)
+            .settings()
             .map(ClusterDocumentSettings::blocklistPause)
             .orElse(ClusterDocumentSettings.BLOCKLIST_PAUSE);
     return rule.duration().isPresent()

@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,19 +34,19 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
 
   private static final Duration CLEANED_EVERY = Duration.ofDays(1);
 
-  private final Supplier<KeyValueStore> store;
+  private final KeyValueStore store;
   private final InstantSource clock;
   private Instant lastCleaned = Instant.EPOCH;
   private int count;
 
-  public ReplicatedStsPolicies(Supplier<KeyValueStore> store, InstantSource clock) {
+  public ReplicatedStsPolicies(KeyValueStore store, InstantSource clock) {
     this.store = store;
     this.clock = clock;
   }
 
   @Override
   public Optional<Stored> read(String domain) {
-    return store.get().get(NAMESPACE, domain).flatMap(row -> parse(domain, row.value()));
+    return store.get(NAMESPACE, domain).flatMap(row -> parse(domain, row.value()));
   }
 
   private static Optional<Stored> parse(String domain, ByteString value) {
@@ -70,13 +69,11 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
       if (policy.text().getBytes(StandardCharsets.UTF_8).length > POLICY_BYTES_MAX || !reserve()) {
         return;
       }
-      store
-          .get()
-          .put(
-              NAMESPACE,
-              domain,
-              ByteString.copyFromUtf8(
-                  policy.id() + " " + policy.fetched().toEpochMilli() + "\n" + policy.text()));
+      store.put(
+          NAMESPACE,
+          domain,
+          ByteString.copyFromUtf8(
+              policy.id() + " " + policy.fetched().toEpochMilli() + "\n" + policy.text()));
     } catch (QueueException | IllegalArgumentException e) {
       LOG.warn(
           "MTA-STS policy not stored, it applies on this node only domain={} error=\"{}\"",
@@ -107,7 +104,7 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
     String after = "";
     List<KeyValueTable.Row> page;
     do {
-      page = store.get().list(NAMESPACE, "", after, PAGE);
+      page = store.list(NAMESPACE, "", after, PAGE);
       List<KeyValueStore.Change> expired =
           page.stream()
               .filter(
@@ -118,7 +115,7 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
                           NAMESPACE, row.key(), Optional.empty(), row.revision()))
               .toList();
       // If another node has changed one of them meanwhile, the next day removes the others.
-      if (!expired.isEmpty() && !store.get().write(expired)) {
+      if (!expired.isEmpty() && !store.write(expired)) {
         LOG.debug("expired MTA-STS policies not removed count={}", expired.size());
       }
       kept += page.size() - expired.size();

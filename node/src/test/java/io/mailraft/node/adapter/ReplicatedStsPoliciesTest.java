@@ -44,16 +44,16 @@ final class ReplicatedStsPoliciesTest {
   @Test
   void i10_policies_are_the_same_for_all_readers_until_they_expire(@TempDir Path directory)
       throws Exception {
-    try (Queue queue = LoneQueue.of(directory, new NoDelivery())) {
-      queue.start();
+    try (Queue queue = LoneQueue.open(directory)) {
+      queue.start(_ -> {}, new NoDelivery());
       queue.joined().get(30, TimeUnit.SECONDS);
       assertThat(queue.documents().await(1, Duration.ofSeconds(30))).isTrue();
-      ReplicatedStsPolicies policies = new ReplicatedStsPolicies(queue::entries, () -> now);
+      ReplicatedStsPolicies policies = new ReplicatedStsPolicies(queue.entries(), () -> now);
       Stored day = new Stored("1a", POLICY.formatted(86_400), now);
       Stored week = new Stored("2b", POLICY.formatted(604_800).replace("\n", "\r\n"), now);
       policies.write("day.example", day);
       policies.write("week.example", week);
-      ReplicatedStsPolicies other = new ReplicatedStsPolicies(queue::entries, () -> now);
+      ReplicatedStsPolicies other = new ReplicatedStsPolicies(queue.entries(), () -> now);
       assertThat(other.read("day.example")).contains(day);
       assertThat(other.read("week.example")).contains(week);
       assertThat(other.read("none.example")).isEmpty();

@@ -6,7 +6,9 @@ import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.ClusterAccounts;
+import io.mailraft.security.account.LastLogins;
 import io.mailraft.security.auth.Authenticator;
+import io.mailraft.security.auth.ConsoleSessions;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.TlsIdentity;
@@ -16,13 +18,14 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** Authenticator, message hook and TLS certificates of a node. Its listeners share them. */
 public final class AccessControl implements AutoCloseable {
   private final FileWatcher watcher = new FileWatcher();
   private final ClusterAccounts cluster;
   private final AccountStore accounts;
+  private final LastLogins lastLogins;
+
   private final Authenticator authenticator;
   private final Optional<MessageHook> hook;
   private final Map<ListenerCertificate, TlsIdentity> identities = new HashMap<>();
@@ -31,20 +34,20 @@ public final class AccessControl implements AutoCloseable {
    * Reads the users file, if there is one.
    *
    * @param dkimKeys storage of the DKIM keys that the message hook returns
-   * @param entries returns the store with the accounts of the cluster
+   * @param entries store with the accounts of the cluster
    * @param plugins logins that hooks of the cluster document check
    * @throws IOException if the file is invalid or unreadable; the message names file and line
    */
   public AccessControl(
       AccessConfig config,
       MessageHook.KeyStorage dkimKeys,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       PluginLogins plugins,
       StoredSecrets secrets,
       InstantSource clock)
       throws IOException {
     this.cluster = new ClusterAccounts(entries);
-    this.accounts = new AccountStore(entries, cluster, () -> authenticator().accounts(), clock);
+
     try {
       authenticator =
           new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
@@ -52,13 +55,22 @@ public final class AccessControl implements AutoCloseable {
       watcher.close();
       throw e;
     }
+    this.accounts = new AccountStore(entries, cluster, authenticator::accounts, clock);
+
+    this.lastLogins = new LastLogins(entries, cluster, clock);
+    authenticator.onLogin(lastLogins::onLogin);
     hook = config.config().map(url -> new MessageHook(url, secrets, dkimKeys));
   }
 
   /** Starts to use the accounts of the cluster. The queue must have been started. */
   public void start() {
     cluster.start();
-    authenticator.start();
+    lastLogins.start();
+  }
+
+  /** Returns the sessions of the web console. */
+  public ConsoleSessions sessions() {
+    return authenticator.sessions().orElseThrow();
   }
 
   /** Returns the store of the cluster's accounts. */
@@ -117,6 +129,7 @@ public final class AccessControl implements AutoCloseable {
   public void close() {
     watcher.close();
     authenticator.close();
+    lastLogins.close();
     cluster.close();
     hook.ifPresent(MessageHook::close);
   }

@@ -1,6 +1,7 @@
 package io.mailraft.policy.srs;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.rewriting.SrsSettings;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.policy.srs.SrsAddress.Reversed;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +27,7 @@ public final class SrsSenders implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SrsSenders.class);
   private static final Duration KEY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
-  private final Supplier<Optional<ClusterDocumentSettings>> document;
+  private final CurrentSettings document;
   private final SecretStore secrets;
   private final InstantSource clock;
   private final ScheduledExecutorService thread =
@@ -43,10 +43,7 @@ public final class SrsSenders implements AutoCloseable {
   /**
    * @param document current cluster document; empty before the node has read one
    */
-  public SrsSenders(
-      Supplier<Optional<ClusterDocumentSettings>> document,
-      SecretStore secrets,
-      InstantSource clock) {
+  public SrsSenders(CurrentSettings document, SecretStore secrets, InstantSource clock) {
     this.document = document;
     this.secrets = secrets;
     this.clock = clock;

@@ -45,7 +45,7 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
   private final SuppressionList list;
   private final OutcomeSink outcomes;
   private final Supplier<SuppressionSettings> settings;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final InstantSource clock;
   private final BlockingQueue<Suppression> waiting = new ArrayBlockingQueue<>(WAITING_MAX);
   private final ScheduledExecutorService thread =
@@ -65,7 +65,7 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
       SuppressionList list,
       OutcomeSink outcomes,
       Supplier<SuppressionSettings> settings,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       InstantSource clock) {
     this.list = list;
     this.outcomes = outcomes;
@@ -190,7 +190,7 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
         add(batch);
       } while (batch.size() == BATCH);
       rounds++;
-      if (rounds % CLEANUP_ROUNDS == 0 && entries.get().leading()) {
+      if (rounds % CLEANUP_ROUNDS == 0 && entries.leading()) {
         checkedTo = list.removeEnded(checkedTo, BATCH);
       }
     } catch (QueueException e) {

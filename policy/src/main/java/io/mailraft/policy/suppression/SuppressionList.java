@@ -84,7 +84,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Lets this node write one batch at a time, because batches of an account share its count. */
   private final Lock writer = new ReentrantLock(true);
 
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final Supplier<SuppressionSettings> settings;
   private final InstantSource clock;
   private final KeyFilter filter;
@@ -114,9 +114,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
 
   /** Creates the list. It must be registered as listener of the store. */
   public SuppressionList(
-      Supplier<KeyValueStore> entries,
-      Supplier<SuppressionSettings> settings,
-      InstantSource clock) {
+      KeyValueStore entries, Supplier<SuppressionSettings> settings, InstantSource clock) {
     this.settings = settings;
     this.entries = entries;
     this.clock = clock;
@@ -124,7 +122,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   private List<String> keys(String after) {
-    return entries.get().list(NAMESPACE, "", after, PAGE_MAX).stream()
+    return entries.list(NAMESPACE, "", after, PAGE_MAX).stream()
         .map(KeyValueTable.Row::key)
         .toList();
   }
@@ -185,7 +183,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @param address canonical address or domain
    */
   Optional<SuppressionEntry> get(String account, String address) {
-    return entries.get().get(NAMESPACE, key(account, address)).map(SuppressionList::entry);
+    return entries.get(NAMESPACE, key(account, address)).map(SuppressionList::entry);
   }
 
   /**
@@ -228,7 +226,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
     String after = "";
     int bytes = 0;
     while (bytes < PAGE_BYTES_MAX) {
-      List<KeyValueTable.Row> first = entries.get().list(NAMESPACE, "", after, 1);
+      List<KeyValueTable.Row> first = entries.list(NAMESPACE, "", after, 1);
       if (first.isEmpty()) {
         return found;
       }
@@ -258,7 +256,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
     int bytes = 0;
     while (page.size() < limit && bytes < PAGE_BYTES_MAX) {
       int count = Math.min(READ_ENTRIES_MAX, limit - page.size());
-      List<KeyValueTable.Row> rows = entries.get().list(NAMESPACE, prefix, last, count);
+      List<KeyValueTable.Row> rows = entries.list(NAMESPACE, prefix, last, count);
       for (KeyValueTable.Row row : rows) {
         page.add(entry(row));
         last = row.key();
@@ -352,7 +350,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @return last key of this page; empty after the last page
    */
   String removeEnded(String after, int limit) throws QueueException {
-    List<KeyValueTable.Row> page = entries.get().list(NAMESPACE, "", after, limit);
+    List<KeyValueTable.Row> page = entries.list(NAMESPACE, "", after, limit);
     long now = clock.millis();
     List<KeyValueStore.Change> removals =
         page.stream()
@@ -368,7 +366,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
       try {
         Counts counts = new Counts();
         removals.forEach(removal -> counts.add(accountOf(removal.key()), -1));
-        var _ = entries.get().write(counts.with(removals));
+        var _ = entries.write(counts.with(removals));
       } finally {
         writer.unlock();
       }
@@ -407,7 +405,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
         Counts counts = new Counts();
         Map<Integer, String> beyondLimit = new HashMap<>();
         List<KeyValueStore.Change> writes = changes(batch, counts, beyondLimit);
-        if (writes.isEmpty() || entries.get().write(counts.with(writes))) {
+        if (writes.isEmpty() || entries.write(counts.with(writes))) {
           problems.putAll(beyondLimit);
           return writes.size();
         }
@@ -424,8 +422,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
     List<KeyValueStore.Change> writes = new ArrayList<>(batch.size());
     batch.forEach(
         (key, edit) -> {
-          long revision =
-              entries.get().get(NAMESPACE, key).map(KeyValueTable.Row::revision).orElse(0L);
+          long revision = entries.get(NAMESPACE, key).map(KeyValueTable.Row::revision).orElse(0L);
           int added = (edit.value().isPresent() ? 1 : 0) - (revision == 0 ? 0 : 1);
           boolean forAll = edit.account().equals(ALL_ACCOUNTS);
           int limit = forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount();
@@ -472,7 +469,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
     }
 
     private long read(String account) {
-      Optional<KeyValueTable.Row> row = entries.get().get(COUNTS, key(account, ""));
+      Optional<KeyValueTable.Row> row = entries.get(COUNTS, key(account, ""));
       revisions.put(account, row.map(KeyValueTable.Row::revision).orElse(0L));
       return row.map(found -> Long.parseLong(found.value().toStringUtf8())).orElse(0L);
     }

@@ -53,7 +53,8 @@ class SuppressionListTest {
   private void open() throws Exception {
     queue = LoneQueue.start(directory);
     list =
-        new SuppressionList(queue::entries, () -> SuppressionSettings.NONE, InstantSource.system());
+        new SuppressionList(
+            queue.entries(), () -> SuppressionSettings.NONE, InstantSource.system());
     queue.entries().onChange(list);
   }
 
@@ -212,7 +213,7 @@ class SuppressionListTest {
     List<Outcome> outcomes = new ArrayList<>();
     try (AutomaticSuppression automatic =
         new AutomaticSuppression(
-            list, outcomes::add, settings::get, queue::entries, InstantSource.system())) {
+            list, outcomes::add, settings::get, queue.entries(), InstantSource.system())) {
       automatic.start();
       automatic.report(bounce("off@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
       settings.set(
@@ -244,7 +245,7 @@ class SuppressionListTest {
   private SuppressionList limited() {
     SuppressionSettings limits =
         new SuppressionSettings(Optional.of(Duration.ofDays(1)), Optional.empty(), 3, 1_000);
-    return new SuppressionList(queue::entries, () -> limits, InstantSource.system());
+    return new SuppressionList(queue.entries(), () -> limits, InstantSource.system());
   }
 
   private static List<Suppression> of(String account, String... names) {
@@ -266,7 +267,7 @@ class SuppressionListTest {
             limited,
             _ -> {},
             () -> SuppressionSettings.NONE,
-            queue::entries,
+            queue.entries(),
             InstantSource.system())) {
       automatic.add(of("full", "d"));
     }

@@ -46,7 +46,7 @@ public final class NodeLease implements AutoCloseable {
   private final long incarnation;
   private final Duration term;
   private final LongSupplier nanoClock;
-  private final Consumer<Lease> listener;
+
   private final Semaphore wake = new Semaphore(0);
   private volatile boolean stopped;
   private volatile boolean paused;
@@ -81,7 +81,6 @@ public final class NodeLease implements AutoCloseable {
 
   /**
    * @param incarnation random, one for each start of the process
-   * @param listener called with every new lease, on the thread of this object
    */
   public NodeLease(
       LeaderClient control,
@@ -90,8 +89,7 @@ public final class NodeLease implements AutoCloseable {
       long incarnation,
       NodeAddresses addresses,
       Duration term,
-      LongSupplier nanoClock,
-      Consumer<Lease> listener) {
+      LongSupplier nanoClock) {
     this.control = control;
     this.stateMachine = stateMachine;
     this.name = name;
@@ -99,12 +97,16 @@ public final class NodeLease implements AutoCloseable {
     this.addresses = addresses;
     this.term = term;
     this.nanoClock = nanoClock;
-    this.listener = listener;
   }
 
-  public void start() {
+  /**
+   * Starts to request and renew the lease.
+   *
+   * @param listener called with every new lease, on the thread of this object
+   */
+  public void start(Consumer<Lease> listener) {
     // A platform thread, because virtual threads wait while others occupy all processors.
-    Thread.ofPlatform().name("node-lease").daemon().start(this::run);
+    Thread.ofPlatform().name("node-lease").daemon().start(() -> run(listener));
   }
 
   /** Returns whether the lease with this epoch is valid, with a safety margin. */
@@ -145,7 +147,7 @@ public final class NodeLease implements AutoCloseable {
     return first;
   }
 
-  private void run() {
+  private void run(Consumer<Lease> listener) {
     long roundMillis = Math.max(20, term.toMillis() / 5);
     try {
       while (!stopped) {
@@ -164,7 +166,7 @@ public final class NodeLease implements AutoCloseable {
           if (held.isEmpty()
               || !announced.equals(addresses)
               || announcedLevel < control.group().applied().level()) {
-            join();
+            join(listener);
           } else {
             renew(held.get());
           }
@@ -180,7 +182,7 @@ public final class NodeLease implements AutoCloseable {
     }
   }
 
-  private void join() throws InterruptedException, ExecutionException {
+  private void join(Consumer<Lease> listener) throws InterruptedException, ExecutionException {
     long requestedNanos = nanoClock.getAsLong();
     NodeAddresses sent = addresses; // Read once.
     int level = control.group().applied().level();

@@ -33,8 +33,7 @@ public final class AssignmentFollower implements AutoCloseable {
 
   private final ControlStateMachine stateMachine;
   private final ShareHandover handover;
-  private final AssignmentListener listener;
-  private final LongConsumer onApplied;
+
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("assignments").factory());
   private Optional<ClusterDocumentSettings> settings = Optional.empty();
@@ -70,30 +69,27 @@ public final class AssignmentFollower implements AutoCloseable {
 
   /**
    * @param self name of this node
+   */
+  public AssignmentFollower(ControlStateMachine stateMachine, String self) {
+    this.stateMachine = stateMachine;
+    this.handover = new ShareHandover(self);
+  }
+
+  /**
+   * Starts to apply changes.
+   *
    * @param onApplied called with the log index of the newest state whose assignment this node has
    *     applied
    */
-  public AssignmentFollower(
-      ControlStateMachine stateMachine,
-      String self,
-      AssignmentListener listener,
-      LongConsumer onApplied) {
-    this.stateMachine = stateMachine;
-    this.handover = new ShareHandover(self);
-    this.listener = listener;
-    this.onApplied = onApplied;
-  }
-
-  /** Starts to apply changes. */
-  public void start() {
-    stateMachine.onChange(view -> run(this::update));
+  public void start(AssignmentListener listener, LongConsumer onApplied) {
+    stateMachine.onChange(view -> run(() -> update(listener, onApplied)));
     stateMachine.onRenewal(
         renewal -> {
           if (renewal.assignmentIndex() > 0) {
             run(
                 () -> {
                   if (handover.onApplied(renewal.lease(), renewal.assignmentIndex())) {
-                    publish();
+                    publish(listener);
                   }
                 });
           }
@@ -103,6 +99,11 @@ public final class AssignmentFollower implements AutoCloseable {
   /** Returns the current assignment; empty until the first cluster document was parsed. */
   public Optional<NodeAssignment> current() {
     return current;
+  }
+
+  /** Returns the settings of the current assignment. */
+  public Optional<ClusterDocumentSettings> settings() {
+    return current.map(NodeAssignment::settings);
   }
 
   private void run(Runnable task) {
@@ -121,7 +122,7 @@ public final class AssignmentFollower implements AutoCloseable {
     }
   }
 
-  private void update() {
+  private void update(AssignmentListener listener, LongConsumer onApplied) {
     ClusterState view = stateMachine.current();
     if (view.index() == latestIndex && settings.isPresent()) {
       return;
@@ -131,24 +132,24 @@ public final class AssignmentFollower implements AutoCloseable {
         settings.isPresent() && latestState.filter(view::differsOnlyInTurn).isPresent();
     latestState = Optional.of(view);
     if (unchanged && !handover.newest().hasScarceLimit(settings.get())) {
-      reportApplied();
+      reportApplied(listener, onApplied);
       return;
     }
     suspensions = view.suspensions();
     targets = view.targets();
     actions = view.actions().active();
     if (view.document().version() != latestVersion) {
-      parse(view.document());
+      parse(view.document(), listener);
     }
     settings.ifPresent(
         known -> {
           handover.onCommitted(view, Assignments.of(view, known));
-          publish();
-          reportApplied();
+          publish(listener);
+          reportApplied(listener, onApplied);
         });
   }
 
-  private void parse(ClusterDocument document) {
+  private void parse(ClusterDocument document, AssignmentListener listener) {
     latestVersion = document.version();
     try {
       parsed = ClusterDocumentYaml.understand(document.yaml(), "cluster document " + latestVersion);
@@ -172,7 +173,7 @@ public final class AssignmentFollower implements AutoCloseable {
     }
   }
 
-  private void publish() {
+  private void publish(AssignmentListener listener) {
     if (settings.isEmpty()) {
       return;
     }
@@ -215,7 +216,7 @@ public final class AssignmentFollower implements AutoCloseable {
    * Reports the log index of the applied assignment, after all activity that the assignment does
    * not allow has ended. Reports nothing while the newest document cannot be parsed.
    */
-  private void reportApplied() {
+  private void reportApplied(AssignmentListener listener, LongConsumer onApplied) {
     if (latestVersion != appliedVersion || latestIndex == reportedIndex) {
       return;
     }
@@ -225,7 +226,11 @@ public final class AssignmentFollower implements AutoCloseable {
       return;
     }
     try {
-      var _ = thread.schedule(() -> run(this::reportApplied), POLL_MILLIS, TimeUnit.MILLISECONDS);
+      var _ =
+          thread.schedule(
+              () -> run(() -> reportApplied(listener, onApplied)),
+              POLL_MILLIS,
+              TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.trace("stopping", e);
     }

@@ -1,6 +1,7 @@
 package io.mailraft.queue.operation;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 
 /**
  * Orders that drain nodes. A draining node gets no new claims and leads no group, but still stores
@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public final class DrainOrders {
   private final KeyValueStore entries;
   private final ControlStateMachine stateMachine;
-  private final Supplier<Optional<ClusterDocumentSettings>> document;
+  private final CurrentSettings document;
   private final InstantSource clock;
 
   /**
@@ -37,7 +37,7 @@ public final class DrainOrders {
   public DrainOrders(
       KeyValueStore entries,
       ControlStateMachine stateMachine,
-      Supplier<Optional<ClusterDocumentSettings>> document,
+      CurrentSettings document,
       InstantSource clock) {
     this.entries = entries;
     this.stateMachine = stateMachine;

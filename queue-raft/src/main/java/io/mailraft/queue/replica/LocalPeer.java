@@ -32,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** Peer service of this node: serves calls of this node and of other nodes for the local groups. */
 public final class LocalPeer implements PeerService {
@@ -43,10 +42,8 @@ public final class LocalPeer implements PeerService {
   private final Consumer<Record> beforeControl;
   private final Consumer<RequestSlots> sends;
   private final Consumer<RequestQuota> quotas;
-  private final Consumer<RefusalReport> refusals;
-  private final Function<Explain, CompletableFuture<Explained>> explainer;
-  private final Function<NodeQuestion, CompletableFuture<NodeAnswer>> answerer;
   private final ReplicaReads reads;
+  private volatile Optional<NodeRequests> requests = Optional.empty();
 
   /**
    * @param groups the control group, then the shards; can grow, like the next two lists
@@ -55,9 +52,6 @@ public final class LocalPeer implements PeerService {
    * @param beforeControl called with each record before it is proposed to the control group
    * @param sends handles requests for permits if this node leads the control group
    * @param quotas handles requests for quota units if this node leads the control group
-   * @param refusals handles reports of refusals if this node leads the control group
-   * @param explainer returns what a delivery waits for on this node
-   * @param answerer answers requests about this node
    */
   public LocalPeer(
       List<RaftGroupHandle> groups,
@@ -66,21 +60,25 @@ public final class LocalPeer implements PeerService {
       DiskSpaceMonitor disk,
       Consumer<Record> beforeControl,
       Consumer<RequestSlots> sends,
-      Consumer<RequestQuota> quotas,
-      Consumer<RefusalReport> refusals,
-      Function<Explain, CompletableFuture<Explained>> explainer,
-      Function<NodeQuestion, CompletableFuture<NodeAnswer>> answerer) {
-    this.answerer = answerer;
+      Consumer<RequestQuota> quotas) {
     this.sends = sends;
     this.quotas = quotas;
-    this.refusals = refusals;
-    this.explainer = explainer;
+
     this.groups = groups;
     this.shards = shards;
     this.checksums = checksums;
     this.disk = disk;
     this.beforeControl = beforeControl;
     this.reads = new ReplicaReads(this.groups, this.shards);
+  }
+
+  /** Sets the handlers of requests about this node. Call before the Raft port opens. */
+  public void serve(NodeRequests handlers) {
+    requests = Optional.of(handlers);
+  }
+
+  private NodeRequests requests() {
+    return requests.orElseThrow(() -> new IllegalStateException("the queue is not started"));
   }
 
   @Override
@@ -186,7 +184,7 @@ public final class LocalPeer implements PeerService {
   public CompletableFuture<Explained> explain(Explain request) {
     try {
       Optional<Reason> leaderReason = leaderReason(request);
-      CompletableFuture<Explained> explained = explainer.apply(request);
+      CompletableFuture<Explained> explained = requests().explainer().apply(request);
       return leaderReason
           .map(
               reason ->
@@ -208,7 +206,7 @@ public final class LocalPeer implements PeerService {
   @Override
   public CompletableFuture<NodeAnswer> ask(NodeQuestion request) {
     try {
-      return answerer.apply(request);
+      return requests().answerer().apply(request);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -226,7 +224,7 @@ public final class LocalPeer implements PeerService {
 
   @Override
   public void reportRefusals(RefusalReport report) {
-    refusals.accept(report);
+    requests().refusals().accept(report);
   }
 
   @Override

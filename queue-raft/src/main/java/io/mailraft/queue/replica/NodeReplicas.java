@@ -1,21 +1,19 @@
 package io.mailraft.queue.replica;
 
-import io.mailraft.api.actions.RefusalReport;
 import io.mailraft.api.link.AnswerFrame;
-import io.mailraft.api.link.Explain;
-import io.mailraft.api.link.Explained;
-import io.mailraft.api.link.NodeAnswer;
-import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.RequestQuota;
 import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.ClusterConfig;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.AssignmentFollower;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.LeaseExpirer;
+import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
@@ -64,8 +62,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -86,7 +82,7 @@ public final class NodeReplicas implements AutoCloseable {
 
   private static final Duration SHARDS_INTERVAL = Duration.ofMillis(500);
 
-  private final ControlStateMachine control = new ControlStateMachine();
+  private final ControlStateMachine control;
   private final ShardFactory factory;
   private final List<Shard> shards = new CopyOnWriteArrayList<>();
   private final List<RaftGroupHandle> groups = new CopyOnWriteArrayList<>();
@@ -135,11 +131,7 @@ public final class NodeReplicas implements AutoCloseable {
    * Opens logs and databases.
    *
    * @param disk monitor that stops the storage of mail on a nearly full disk
-   * @param spacings returns the rate of a throttle counter in the current cluster document
-   * @param document returns the current cluster document; empty until this node has read one
-   * @param refusals handles reports of refusals if this node leads the control group
-   * @param explainer returns what a delivery waits for on this node
-   * @param answerer answers requests about this node
+   * @param assignments source of the current cluster document and of the automatic actions
    * @param traffic counts the results of deliveries
    * @param broken called once, with the error, if a replica has failed
    */
@@ -147,17 +139,16 @@ public final class NodeReplicas implements AutoCloseable {
       QueueSettings settings,
       InstantSource clock,
       DiskSpaceMonitor disk,
-      Function<String, Optional<SlotSpacing>> spacings,
-      Supplier<Optional<ClusterDocumentSettings>> document,
-      Consumer<RefusalReport> refusals,
-      Function<Explain, CompletableFuture<Explained>> explainer,
-      Function<NodeQuestion, CompletableFuture<NodeAnswer>> answerer,
+      ControlStateMachine control,
+      AssignmentFollower assignments,
       TrafficHistory traffic,
       Consumer<Throwable> broken)
       throws IOException {
     ClusterConfig cluster = settings.cluster();
     self = settings.node().id();
+    this.control = control;
     this.traffic = traffic;
+    CurrentSettings document = assignments::settings;
     timer =
         new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("queue-timer").factory());
@@ -199,7 +190,12 @@ public final class NodeReplicas implements AutoCloseable {
     shardGroups.addAll(groups.subList(1, groups.size()));
     DecisionBatcher<RequestSlots> sends =
         SlotGranter.of(
-            groups.getFirst(), control.slots(), control.clock(), spacings, System::nanoTime, timer);
+            groups.getFirst(),
+            control.slots(),
+            control.clock(),
+            counter -> assignments.current().flatMap(now -> spacing(now, counter, clock)),
+            System::nanoTime,
+            timer);
     DecisionBatcher<RequestQuota> quotaUnits =
         QuotaGranter.of(
             groups.getFirst(),
@@ -225,16 +221,7 @@ public final class NodeReplicas implements AutoCloseable {
     leases = new LeaseExpirer(groups.getFirst(), control, cluster.leaseTerm(), System::nanoTime);
     own =
         new LocalPeer(
-            groups,
-            shards,
-            checksums,
-            disk,
-            leases::proposing,
-            sends::add,
-            quotaUnits::add,
-            refusals,
-            explainer,
-            answerer);
+            groups, shards, checksums, disk, leases::proposing, sends::add, quotaUnits::add);
     peerServer =
         Optional.of(
             new PeerServer(
@@ -246,6 +233,16 @@ public final class NodeReplicas implements AutoCloseable {
     for (int number = 0; number < groups.size(); number++) {
       connect(specs.get(number), groups.get(number));
     }
+  }
+
+  /** Returns the rate of a throttle counter. An automatic action overrides the document. */
+  private static Optional<SlotSpacing> spacing(
+      NodeAssignment assignment, String counter, InstantSource clock) {
+    return assignment
+        .actions()
+        .slowDown(counter)
+        .flatMap(SlotSpacing::of)
+        .or(() -> SlotSpacing.of(assignment.settings(), counter, clock.instant()));
   }
 
   /** Creates the group of a shard, and binds the shard to it. */
@@ -519,7 +516,8 @@ public final class NodeReplicas implements AutoCloseable {
    *
    * @throws IOException if its port cannot be used
    */
-  public void start() throws IOException {
+  public void start(NodeRequests requests) throws IOException {
+    own.serve(requests);
     leases.start();
     upgrade.start();
     every(Duration.ofMillis(500), this::watchLeaders);

@@ -1,6 +1,6 @@
 package io.mailraft.queue.replica;
 
-import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.GroupSpec;
@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -29,7 +28,7 @@ public record ShardFactory(
     QueueSettings settings,
     InstantSource clock,
     ControlStateMachine control,
-    Supplier<Optional<ClusterDocumentSettings>> document,
+    CurrentSettings document,
     IntFunction<Optional<UnreadEvents>> unread,
     TrafficHistory traffic,
     IntSupplier number) {

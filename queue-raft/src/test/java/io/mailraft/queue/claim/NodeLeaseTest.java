@@ -89,15 +89,8 @@ class NodeLeaseTest {
             0, new FakeGroup(this::applied), own, Map.of(FakeGroup.LEADER, leader), timer);
     try (NodeLease lease =
         new NodeLease(
-            control,
-            stateMachine,
-            "n1",
-            1,
-            NodeAddresses.getDefaultInstance(),
-            TERM,
-            now::get,
-            held -> {})) {
-      lease.start();
+            control, stateMachine, "n1", 1, NodeAddresses.getDefaultInstance(), TERM, now::get)) {
+      lease.start(held -> {});
       lease.first().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
       assertThat(lease.alive(EPOCH)).isTrue();
       QueueCluster.await("a renewal that is not applied yet", () -> applying.size() == 1);
@@ -152,13 +145,13 @@ class NodeLeaseTest {
                 next.join();
               }
               return now.get();
-            },
-            held -> {
-              if (held.epoch() > EPOCH) {
-                next.complete(held);
-              }
             })) {
-      lease.start();
+      lease.start(
+          held -> {
+            if (held.epoch() > EPOCH) {
+              next.complete(held);
+            }
+          });
       lease.first().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
       assertThat(lease.alive(EPOCH)).isTrue();
       armed.set(true);

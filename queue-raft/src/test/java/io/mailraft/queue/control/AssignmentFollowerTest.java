@@ -95,9 +95,8 @@ class AssignmentFollowerTest {
   void a_node_does_not_deliver_for_zones_whose_settings_it_does_not_understand()
       throws InterruptedException {
     BlockingQueue<NodeAssignment> received = new LinkedBlockingQueue<>();
-    try (AssignmentFollower follower =
-        new AssignmentFollower(stateMachine, "n1", listener(received::add), reported::add)) {
-      follower.start();
+    try (AssignmentFollower follower = new AssignmentFollower(stateMachine, "n1")) {
+      follower.start(listener(received::add), reported::add);
       apply(
           TURN,
           join("n1"),
@@ -124,9 +123,8 @@ class AssignmentFollowerTest {
   void a_node_keeps_the_previous_document_if_the_next_one_is_not_yaml()
       throws InterruptedException {
     BlockingQueue<NodeAssignment> received = new LinkedBlockingQueue<>();
-    try (AssignmentFollower follower =
-        new AssignmentFollower(stateMachine, "n1", listener(received::add), reported::add)) {
-      follower.start();
+    try (AssignmentFollower follower = new AssignmentFollower(stateMachine, "n1")) {
+      follower.start(listener(received::add), reported::add);
       apply(TURN, join("n1"), document(0, "throttles: { gmail.com: { connections: 2 } }"));
       awaitReported();
       received.clear();
@@ -155,10 +153,8 @@ class AssignmentFollowerTest {
   @Test
   void a_turn_changes_the_assignment_only_if_nodes_take_turns_at_a_limit()
       throws InterruptedException {
-    try (AssignmentFollower follower =
-        new AssignmentFollower(
-            stateMachine, "n1", listener(next -> assignments.incrementAndGet()), reported::add)) {
-      follower.start();
+    try (AssignmentFollower follower = new AssignmentFollower(stateMachine, "n1")) {
+      follower.start(listener(next -> assignments.incrementAndGet()), reported::add);
       apply(
           TURN,
           join("n1"),

@@ -22,7 +22,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
@@ -133,10 +132,7 @@ class RecordCompatibilityTest {
             new DiskSpaceMonitor(directory, 0),
             record -> {},
             request -> {},
-            request -> {},
-            request -> {},
-            question -> new CompletableFuture<>(),
-            question -> new CompletableFuture<>());
+            request -> {});
     try (ScheduledExecutorService timer = Executors.newScheduledThreadPool(1)) {
       LeaderClient client = new LeaderClient(1, group, peer, Map.of("n2", peer), timer);
       assertThatThrownBy(() -> client.decide(ORDER, TestTimeout.MAX))

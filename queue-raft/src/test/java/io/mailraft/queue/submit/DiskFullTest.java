@@ -3,8 +3,6 @@ package io.mailraft.queue.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.api.link.Explained;
-import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
@@ -24,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -55,10 +52,7 @@ class DiskFullTest {
         new DiskSpaceMonitor(directory, minFreeBytes),
         record -> {},
         request -> {},
-        request -> {},
-        request -> {},
-        question -> CompletableFuture.completedFuture(Explained.getDefaultInstance()),
-        question -> CompletableFuture.completedFuture(NodeAnswer.getDefaultInstance()));
+        request -> {});
   }
 
   private static Record message() {

@@ -56,7 +56,7 @@ public final class AccountStore {
   /** Attempts while other writers change the same account. */
   private static final int ATTEMPTS = 20;
 
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final ClusterAccounts accounts;
   private final Supplier<Stream<Account>> known;
   private final InstantSource clock;
@@ -66,7 +66,7 @@ public final class AccountStore {
    * @param known returns the accounts of the cluster and of the users file
    */
   public AccountStore(
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       ClusterAccounts accounts,
       Supplier<Stream<Account>> known,
       InstantSource clock) {
@@ -89,8 +89,7 @@ public final class AccountStore {
    * @param after last name of the previous page; empty for the first page
    */
   public Page list(String after) {
-    List<KeyValueTable.Row> rows =
-        entries.get().list(ClusterAccounts.NAMESPACE, "", after, PAGE_MAX + 1);
+    List<KeyValueTable.Row> rows = entries.list(ClusterAccounts.NAMESPACE, "", after, PAGE_MAX + 1);
     return new Page(rows.stream().limit(PAGE_MAX).map(this::info).toList(), rows.size() > PAGE_MAX);
   }
 
@@ -105,7 +104,7 @@ public final class AccountStore {
 
   private Optional<KeyValueTable.Row> row(String name) {
     return Credentials.isName(name)
-        ? entries.get().get(ClusterAccounts.NAMESPACE, name)
+        ? entries.get(ClusterAccounts.NAMESPACE, name)
         : Optional.empty();
   }
 
@@ -133,7 +132,6 @@ public final class AccountStore {
 
   private StoredUse use(String name, long createdMillis) {
     return entries
-        .get()
         .get(USE, name)
         .map(AccountStore::use)
         // The entry can belong to a removed account with the same name.
@@ -172,7 +170,7 @@ public final class AccountStore {
               name,
               Optional.of(next.toByteString()),
               row.map(KeyValueTable.Row::revision).orElse(0L));
-      if (entries.get().write(List.of(change))) {
+      if (entries.write(List.of(change))) {
         accounts.awaitChanges(List.of(name));
         return;
       }
@@ -365,10 +363,9 @@ public final class AccountStore {
       List<Change> changes = new ArrayList<>();
       changes.add(new Change(ClusterAccounts.NAMESPACE, name, Optional.empty(), row.revision()));
       entries
-          .get()
           .get(USE, name)
           .ifPresent(use -> changes.add(new Change(USE, name, Optional.empty(), use.revision())));
-      if (entries.get().write(changes)) {
+      if (entries.write(changes)) {
         accounts.awaitChanges(List.of(name));
         return;
       }
@@ -517,7 +514,7 @@ public final class AccountStore {
       batch.forEach(
           (name, value) ->
               changes.add(new Change(ClusterAccounts.NAMESPACE, name, Optional.of(value), 0)));
-      if (changes.isEmpty() || entries.get().write(changes)) {
+      if (changes.isEmpty() || entries.write(changes)) {
         return changes.size();
       }
     }

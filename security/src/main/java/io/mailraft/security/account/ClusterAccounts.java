@@ -18,7 +18,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -37,7 +36,9 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   private static final int PAGE = 1000;
   private static final int RETRY_MILLIS = 200;
 
-  private final Supplier<KeyValueStore> entries;
+  /** Empty in a copy without a cluster. */
+  private final Optional<KeyValueStore> entries;
+
   private final ScheduledExecutorService reader =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("accounts").factory());
 
@@ -80,28 +81,33 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   }
 
   /** Creates an empty copy. It must be started. */
-  public ClusterAccounts(Supplier<KeyValueStore> entries) {
+  public ClusterAccounts(KeyValueStore entries) {
+    this(Optional.of(entries));
+  }
+
+  private ClusterAccounts(Optional<KeyValueStore> entries) {
     this.entries = entries;
   }
 
   /** Creates a copy of a cluster without accounts. */
   public static ClusterAccounts none() {
-    ClusterAccounts none =
-        new ClusterAccounts(
-            () -> {
-              throw new IllegalStateException("there is no cluster");
-            });
+    ClusterAccounts none = new ClusterAccounts(Optional.empty());
     none.current = Optional.of(Accounts.of(Map.of()));
     return none;
   }
 
-  public KeyValueStore entries() {
-    return entries.get();
+  /** Returns the store of the accounts; empty without a cluster. */
+  public Optional<KeyValueStore> store() {
+    return entries;
+  }
+
+  private KeyValueStore entries() {
+    return entries.orElseThrow(() -> new IllegalStateException("there is no cluster"));
   }
 
   /** Starts to read the accounts. The queue must have been started. */
   public void start() {
-    entries.get().onChange(this);
+    entries().onChange(this);
     schedule();
   }
 
@@ -154,7 +160,7 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
       } else {
         for (String name : names) {
           accounts.remove(name);
-          entries.get().get(NAMESPACE, name).ifPresent(row -> add(accounts, row));
+          entries().get(NAMESPACE, name).ifPresent(row -> add(accounts, row));
         }
       }
       current = Optional.of(Accounts.of(accounts));
@@ -172,7 +178,7 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
     String last = "";
     List<KeyValueTable.Row> page;
     do {
-      page = entries.get().list(NAMESPACE, "", last, PAGE);
+      page = entries().list(NAMESPACE, "", last, PAGE);
       page.forEach(row -> add(accounts, row));
       last = page.isEmpty() ? last : page.getLast().key();
     } while (page.size() == PAGE);

@@ -21,7 +21,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +38,7 @@ public final class LastLogins implements AutoCloseable {
   private static final int LOGINS_MAX = 200_000;
   private static final int WRITE_ACCOUNTS_MAX = 500;
 
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final ClusterAccounts accounts;
   private final InstantSource clock;
   private final ScheduledExecutorService thread =
@@ -59,8 +58,7 @@ public final class LastLogins implements AutoCloseable {
    */
   private record Login(String account, String credential) {}
 
-  public LastLogins(
-      Supplier<KeyValueStore> entries, ClusterAccounts accounts, InstantSource clock) {
+  public LastLogins(KeyValueStore entries, ClusterAccounts accounts, InstantSource clock) {
     this.entries = entries;
     this.accounts = accounts;
     this.clock = clock;
@@ -93,7 +91,7 @@ public final class LastLogins implements AutoCloseable {
     try {
       credentials.forEach((name, used) -> change(name, used).ifPresent(changes::add));
       // If another node has written one of them just now, the next logins are written in an hour.
-      if (!changes.isEmpty() && !entries.get().write(changes)) {
+      if (!changes.isEmpty() && !entries.write(changes)) {
         LOG.debug("last logins not written: another node has changed them");
       }
     } catch (QueueException | RuntimeException e) {
@@ -106,7 +104,7 @@ public final class LastLogins implements AutoCloseable {
     if (account.isEmpty()) {
       return Optional.empty();
     }
-    Optional<KeyValueTable.Row> row = entries.get().get(AccountStore.USE, name);
+    Optional<KeyValueTable.Row> row = entries.get(AccountStore.USE, name);
     StoredUse before = row.map(AccountStore::use).orElse(StoredUse.getDefaultInstance());
     long now = clock.millis();
     StoredUse.Builder next = StoredUse.newBuilder().setLastMillis(now);

@@ -12,7 +12,6 @@ import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
-import io.mailraft.security.account.LastLogins;
 import io.mailraft.security.account.PasswordHash;
 import io.mailraft.security.account.ReservedDomains;
 import io.mailraft.security.account.UsersFile;
@@ -34,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
@@ -68,8 +68,8 @@ public final class Authenticator implements AutoCloseable {
   private static final int DELAYED_ANSWERS_MAX = 1000;
 
   private final ClusterAccounts cluster;
-  private final LastLogins lastLogins;
-  private final ConsoleSessions sessions;
+  private final Optional<ConsoleSessions> sessions;
+
   private final InstantSource clock;
   private final Optional<UsersFile> users;
   private final Optional<AuthHook> hook;
@@ -80,6 +80,7 @@ public final class Authenticator implements AutoCloseable {
   private final PasswordChecks checks;
   private final SecretKeySpec key;
   private final PasswordHash defaultDummyHash;
+  private volatile Consumer<Account> loginListener = _ -> {};
 
   /**
    * Account with a password.
@@ -109,8 +110,8 @@ public final class Authenticator implements AutoCloseable {
       throws IOException {
     this.cluster = cluster;
     this.plugins = plugins;
-    this.lastLogins = new LastLogins(cluster::entries, cluster, clock);
-    this.sessions = new ConsoleSessions(cluster::entries, this, clock);
+    this.sessions = cluster.store().map(entries -> new ConsoleSessions(entries, this, clock));
+
     this.clock = clock;
     SecureRandom random = new SecureRandom();
     byte[] secret = new byte[32];
@@ -137,14 +138,14 @@ public final class Authenticator implements AutoCloseable {
     hook = config.auth().map(url -> new AuthHook("access.auth", url, secrets));
   }
 
-  /** Starts to store the times of logins. */
-  public void start() {
-    lastLogins.start();
+  /** Returns the sessions of the web console; empty without a cluster. */
+  public Optional<ConsoleSessions> sessions() {
+    return sessions;
   }
 
-  /** Returns the sessions of the web console. */
-  public ConsoleSessions sessions() {
-    return sessions;
+  /** Sets the listener for successful logins, cached or not. It must not block. */
+  public void onLogin(Consumer<Account> listener) {
+    loginListener = listener;
   }
 
   /** Returns whether there are accounts, in the cluster, in the users file or behind the hook. */
@@ -214,7 +215,7 @@ public final class Authenticator implements AutoCloseable {
             : accepted.account();
     Optional<String> problem = problem(account, client);
     if (problem.isEmpty()) {
-      lastLogins.onLogin(account);
+      loginListener.accept(account);
       return new AuthResult.Accepted(account);
     }
     LOG.atInfo()
@@ -516,7 +517,7 @@ public final class Authenticator implements AutoCloseable {
   @Override
   public void close() {
     checks.close();
-    lastLogins.close();
+
     hook.ifPresent(AuthHook::close);
   }
 }

@@ -31,7 +31,6 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Replicated sessions of the web console. Each node accepts them. A session has the present rights
@@ -60,13 +59,12 @@ public final class ConsoleSessions {
   private static final int PAGE = 1000;
   private static final int TOKEN_BYTES = 32;
 
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final Authenticator authenticator;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
 
-  ConsoleSessions(
-      Supplier<KeyValueStore> entries, Authenticator authenticator, InstantSource clock) {
+  ConsoleSessions(KeyValueStore entries, Authenticator authenticator, InstantSource clock) {
     this.entries = entries;
     this.authenticator = authenticator;
     this.clock = clock;
@@ -138,7 +136,7 @@ public final class ConsoleSessions {
     Token token = token(LOGIN_TTL);
     StoredLogin login =
         StoredLogin.newBuilder().setSession(session).setUntilMillis(token.untilMillis()).build();
-    var _ = entries.get().write(List.of(create(LOGINS, token, login)));
+    var _ = entries.write(List.of(create(LOGINS, token, login)));
     deleteEnded(LOGINS, row -> parse(StoredLogin.parser(), row).getUntilMillis());
     return token;
   }
@@ -163,7 +161,7 @@ public final class ConsoleSessions {
    * @throws QueueException if the result is unknown after a timeout
    */
   public Optional<Token> begin(String token) throws AccountException, QueueException {
-    Optional<KeyValueTable.Row> row = entries.get().get(LOGINS, key(token));
+    Optional<KeyValueTable.Row> row = entries.get(LOGINS, key(token));
     Optional<StoredLogin> login = row.map(found -> parse(StoredLogin.parser(), found));
     if (login.isEmpty()
         || login.get().getUntilMillis() <= clock.millis()
@@ -204,7 +202,7 @@ public final class ConsoleSessions {
                 .setSinceMillis(clock.millis())
                 .setUntilMillis(token.untilMillis())
                 .build()));
-    if (!entries.get().write(changes)) {
+    if (!entries.write(changes)) {
       return Optional.empty(); // Somebody else has used the link at the same time.
     }
     deleteEnded(SESSIONS, row -> parse(StoredSession.parser(), row).getUntilMillis());
@@ -228,7 +226,7 @@ public final class ConsoleSessions {
     String last = "";
     List<KeyValueTable.Row> page;
     do {
-      page = entries.get().list(namespace, "", last, PAGE);
+      page = entries.list(namespace, "", last, PAGE);
       for (KeyValueTable.Row row : page) {
         if (matches.test(row)) {
           keys.add(row.key());
@@ -242,7 +240,6 @@ public final class ConsoleSessions {
   /** Returns the session with a token; empty if the token is unknown or the session has ended. */
   public Optional<Session> find(String token, InetAddress client) {
     return entries
-        .get()
         .get(SESSIONS, key(token))
         .map(row -> parse(StoredSession.parser(), row))
         .filter(this::isOpen)
@@ -288,7 +285,7 @@ public final class ConsoleSessions {
    */
   public Ended endAll(Predicate<StoredSession> selected) throws QueueException {
     // After a write, this replica has all links and sessions that other nodes have created before.
-    var _ = entries.get().write(List.of(new Change(LOGINS, NO_KEY, Optional.empty(), 0)));
+    var _ = entries.write(List.of(new Change(LOGINS, NO_KEY, Optional.empty(), 0)));
     // Links come first, so that a link that is used meanwhile appears as a session.
     List<String> logins =
         keys(
@@ -298,7 +295,7 @@ public final class ConsoleSessions {
               return login.getUntilMillis() > clock.millis() && selected.test(login.getSession());
             });
     for (String key : logins) {
-      entries.get().delete(LOGINS, key);
+      entries.delete(LOGINS, key);
     }
     List<String> sessions =
         keys(
@@ -318,18 +315,16 @@ public final class ConsoleSessions {
   }
 
   private void markEnded(String key) throws QueueException {
-    entries
-        .get()
-        .update(
-            SESSIONS,
-            key,
-            value ->
-                value.map(
-                    bytes ->
-                        parse(StoredSession.parser(), bytes).toBuilder()
-                            .setEnded(true)
-                            .build()
-                            .toByteString()));
+    entries.update(
+        SESSIONS,
+        key,
+        value ->
+            value.map(
+                bytes ->
+                    parse(StoredSession.parser(), bytes).toBuilder()
+                        .setEnded(true)
+                        .build()
+                        .toByteString()));
   }
 
   /** Deletes rows that have ended, from a random position on. So each call reads only one page. */
@@ -337,12 +332,12 @@ public final class ConsoleSessions {
       throws QueueException {
     long now = clock.millis();
     List<Change> ended =
-        entries.get().list(namespace, "", key(token(SESSION_TTL).text()), PAGE).stream()
+        entries.list(namespace, "", key(token(SESSION_TTL).text()), PAGE).stream()
             .filter(row -> untilMillis.apply(row) <= now)
             .map(row -> new Change(namespace, row.key(), Optional.empty(), row.revision()))
             .toList();
     if (!ended.isEmpty()) {
-      var _ = entries.get().write(ended); // If another node deletes them, the next call goes on.
+      var _ = entries.write(ended); // If another node deletes them, the next call goes on.
     }
   }
 

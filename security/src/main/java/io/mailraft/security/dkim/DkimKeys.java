@@ -23,7 +23,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * DKIM keys of the cluster's domains, in the replicated key-value store.
@@ -43,7 +42,7 @@ public final class DkimKeys {
 
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final InstantSource clock;
 
   /**
@@ -54,7 +53,7 @@ public final class DkimKeys {
   public DkimKeys(
       SecretsKey secretsKey,
       SecretsKeyAgreement agreement,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       InstantSource clock) {
     this.secretsKey = secretsKey;
     this.agreement = agreement;
@@ -82,7 +81,7 @@ public final class DkimKeys {
 
   /** Returns a key, or the mark of a removed one. */
   Optional<DkimKey> find(String domain, String selector) {
-    return entries.get().get(NAMESPACE, name(domain, selector)).map(DkimKeys::key);
+    return entries.get(NAMESPACE, name(domain, selector)).map(DkimKeys::key);
   }
 
   /** Returns the keys of a domain by selector, without removed ones. */
@@ -118,7 +117,7 @@ public final class DkimKeys {
   }
 
   private List<DkimKey> page(String prefix, String after, int limit) {
-    return entries.get().list(NAMESPACE, prefix, after, limit).stream().map(DkimKeys::key).toList();
+    return entries.list(NAMESPACE, prefix, after, limit).stream().map(DkimKeys::key).toList();
   }
 
   /**
@@ -242,13 +241,13 @@ public final class DkimKeys {
   }
 
   private Change unchecked(String name, Optional<ByteString> value) {
-    long revision = entries.get().get(UNCHECKED, name).map(KeyValueTable.Row::revision).orElse(0L);
+    long revision = entries.get(UNCHECKED, name).map(KeyValueTable.Row::revision).orElse(0L);
     return new Change(UNCHECKED, name, value, revision);
   }
 
   private boolean write(List<Change> changes) throws SecretsUnavailableException {
     try {
-      return entries.get().write(changes);
+      return entries.write(changes);
     } catch (QueueException e) {
       throw new SecretsUnavailableException("DKIM keys not changed: " + e.getMessage(), e);
     }
@@ -318,9 +317,9 @@ public final class DkimKeys {
 
   /** Returns keys whose records have not been seen yet, by name. */
   List<DkimKey> unchecked(String after, int limit) {
-    return entries.get().list(UNCHECKED, "", after, limit).stream()
+    return entries.list(UNCHECKED, "", after, limit).stream()
         .map(KeyValueTable.Row::key)
-        .flatMap(name -> entries.get().get(NAMESPACE, name).stream())
+        .flatMap(name -> entries.get(NAMESPACE, name).stream())
         .map(DkimKeys::key)
         .toList();
   }

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +37,7 @@ public final class DkimTasks implements AutoCloseable {
   private final DkimKeys keys;
   private final ProvidedKeys provided;
   private final SecretsKeyAgreement agreement;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final DnsResolver dns;
   private final KeyFiles files;
   private final InstantSource clock;
@@ -65,7 +64,7 @@ public final class DkimTasks implements AutoCloseable {
       DkimKeys keys,
       ProvidedKeys provided,
       SecretsKeyAgreement agreement,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       DnsResolver dns,
       Path directory,
       InstantSource clock) {
@@ -87,7 +86,7 @@ public final class DkimTasks implements AutoCloseable {
     try {
       logProblem(agreement.problem().orElse(""));
       files.importNew();
-      if (entries.get().leading()) {
+      if (entries.leading()) {
         checkRecords();
         lastUnused = provided.deleteUnused(lastUnused, PAGE);
       }

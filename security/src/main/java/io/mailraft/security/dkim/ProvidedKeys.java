@@ -24,7 +24,6 @@ import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +45,7 @@ public final class ProvidedKeys {
 
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final InstantSource clock;
 
   /** Ids of keys that are stored and do not need a renewal soon. */
@@ -57,7 +56,7 @@ public final class ProvidedKeys {
   public ProvidedKeys(
       SecretsKey secretsKey,
       SecretsKeyAgreement agreement,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       InstantSource clock) {
     this.secretsKey = secretsKey;
     this.agreement = agreement;
@@ -93,7 +92,7 @@ public final class ProvidedKeys {
     if (known.getIfPresent(id) != null) {
       return id;
     }
-    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, id);
+    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, id);
     long oldest = clock.millis() - RENEWED_AFTER.toMillis();
     try {
       if (row.isEmpty()) {
@@ -112,16 +111,14 @@ public final class ProvidedKeys {
                 .setRecord(pair.record())
                 .setCreatedMillis(clock.millis())
                 .build();
-        entries.get().put(NAMESPACE, id, stored.toByteString());
+        entries.put(NAMESPACE, id, stored.toByteString());
       } else if (row.get().writtenMillis() < oldest) {
         ByteString value = row.get().value();
         var _ =
-            entries
-                .get()
-                .write(
-                    List.of(
-                        new KeyValueStore.Change(
-                            NAMESPACE, id, Optional.of(value), row.get().revision())));
+            entries.write(
+                List.of(
+                    new KeyValueStore.Change(
+                        NAMESPACE, id, Optional.of(value), row.get().revision())));
       }
     } catch (IllegalArgumentException e) {
       throw new IOException("dkim.keys: " + e.getMessage());
@@ -152,7 +149,7 @@ public final class ProvidedKeys {
    * @throws IOException if this node cannot decrypt it
    */
   Optional<SigningKey> signingKey(String id) throws IOException {
-    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, id);
+    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, id);
     if (row.isEmpty()) {
       return Optional.empty();
     }
@@ -174,7 +171,7 @@ public final class ProvidedKeys {
    * @return last id of this page; empty after the last page
    */
   String deleteUnused(String after, int limit) throws QueueException {
-    List<KeyValueTable.Row> page = entries.get().list(NAMESPACE, "", after, limit);
+    List<KeyValueTable.Row> page = entries.list(NAMESPACE, "", after, limit);
     long oldest = clock.millis() - UNUSED_MAX.toMillis();
     List<KeyValueStore.Change> changes =
         page.stream()
@@ -185,7 +182,7 @@ public final class ProvidedKeys {
                         NAMESPACE, row.key(), Optional.empty(), row.revision()))
             .toList();
     if (!changes.isEmpty()) {
-      var _ = entries.get().write(changes);
+      var _ = entries.write(changes);
     }
     return page.size() < limit ? "" : page.getLast().key();
   }

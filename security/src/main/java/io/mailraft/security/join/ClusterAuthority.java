@@ -30,7 +30,6 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Certificate authority of the cluster, which issues the certificates of the nodes. Its private key
@@ -51,7 +50,7 @@ public final class ClusterAuthority {
 
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final InstantSource clock;
 
   /**
@@ -60,7 +59,7 @@ public final class ClusterAuthority {
   public ClusterAuthority(
       SecretsKey secretsKey,
       SecretsKeyAgreement agreement,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       InstantSource clock) {
     this.secretsKey = secretsKey;
     this.agreement = agreement;
@@ -84,7 +83,7 @@ public final class ClusterAuthority {
     }
     try {
       // Not written if another node has created the authority at the same time.
-      var _ = entries.get().write(List.of(replacement(create(cluster, secretsKey), 0)));
+      var _ = entries.write(List.of(replacement(create(cluster, secretsKey), 0)));
     } catch (QueueException e) {
       throw new SecretsUnavailableException(
           "the authority of the cluster could not be stored: " + e.getMessage(), e);
@@ -111,7 +110,7 @@ public final class ClusterAuthority {
   /** Returns the change after which another authority issues all certificates. */
   KeyValueStore.Change replacement(StoredAuthority next) {
     return replacement(
-        next, entries.get().get(NAMESPACE, ENTRY).map(KeyValueTable.Row::revision).orElse(0L));
+        next, entries.get(NAMESPACE, ENTRY).map(KeyValueTable.Row::revision).orElse(0L));
   }
 
   private static KeyValueStore.Change replacement(StoredAuthority next, long revision) {
@@ -169,7 +168,7 @@ public final class ClusterAuthority {
   }
 
   private Optional<StoredAuthority> stored() {
-    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, ENTRY);
+    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, ENTRY);
     try {
       return row.isEmpty()
           ? Optional.empty()

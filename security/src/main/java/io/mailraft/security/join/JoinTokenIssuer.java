@@ -77,7 +77,7 @@ public final class JoinTokenIssuer {
     if (!validity.isPositive() || validity.compareTo(VALIDITY_MAX) > 0) {
       throw new IllegalArgumentException("validity: expected more than 0s and at most 7d");
     }
-    if (new RotationStore(queue::entries).isRunning()) {
+    if (new RotationStore(queue.entries()).isRunning()) {
       throw new QueueException(Reason.INVALID, RotationStore.NO_JOINS);
     }
     Optional<PeerCertificates> used = queue.peerCertificates();

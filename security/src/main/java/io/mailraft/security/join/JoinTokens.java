@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Replicated join tokens. Only their hashes are stored. A token admits one machine, which is
@@ -35,7 +34,7 @@ public final class JoinTokens {
   /** Tokens that can exist at a time, used ones included. */
   private static final int TOKENS_MAX = 200;
 
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final Function<String, Optional<Member>> members;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
@@ -45,9 +44,7 @@ public final class JoinTokens {
    * @param clock clock of the cluster
    */
   public JoinTokens(
-      Supplier<KeyValueStore> entries,
-      Function<String, Optional<Member>> members,
-      InstantSource clock) {
+      KeyValueStore entries, Function<String, Optional<Member>> members, InstantSource clock) {
     this.members = members;
     this.entries = entries;
     this.clock = clock;
@@ -61,14 +58,14 @@ public final class JoinTokens {
    */
   ByteString create(Duration validity) throws QueueException {
     Instant now = clock.instant();
-    List<KeyValueTable.Row> all = entries.get().list(NAMESPACE, "", "", TOKENS_MAX);
+    List<KeyValueTable.Row> all = entries.list(NAMESPACE, "", "", TOKENS_MAX);
     List<Change> expired =
         all.stream()
             .filter(row -> !parse(row).until().isAfter(now))
             .map(row -> new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()))
             .toList();
     if (!expired.isEmpty()) {
-      var _ = entries.get().write(expired); // Fails if another node deletes them just now.
+      var _ = entries.write(expired); // Fails if another node deletes them just now.
     }
     if (all.size() - expired.size() >= TOKENS_MAX) {
       throw new QueueException(
@@ -79,7 +76,7 @@ public final class JoinTokens {
     random.nextBytes(secret);
     StoredJoinToken token =
         StoredJoinToken.newBuilder().setUntilMillis(now.plus(validity).toEpochMilli()).build();
-    entries.get().put(NAMESPACE, key(secret), token.toByteString());
+    entries.put(NAMESPACE, key(secret), token.toByteString());
     return ByteString.copyFrom(secret);
   }
 
@@ -150,7 +147,7 @@ public final class JoinTokens {
             Optional.of(next.build().toByteString()),
             found.row().revision());
     try {
-      if (!entries.get().write(List.of(change))) {
+      if (!entries.write(List.of(change))) {
         throw used();
       }
     } catch (QueueException e) {
@@ -174,9 +171,9 @@ public final class JoinTokens {
   }
 
   private void delete(Predicate<StoredJoinToken> selected) throws QueueException {
-    for (KeyValueTable.Row row : entries.get().list(NAMESPACE, "", "", 2 * TOKENS_MAX)) {
+    for (KeyValueTable.Row row : entries.list(NAMESPACE, "", "", 2 * TOKENS_MAX)) {
       if (selected.test(parse(row).token())) {
-        entries.get().delete(NAMESPACE, row.key());
+        entries.delete(NAMESPACE, row.key());
       }
     }
   }
@@ -206,7 +203,6 @@ public final class JoinTokens {
   private Found find(byte[] secret) throws RefusedException {
     Found found =
         entries
-            .get()
             .get(NAMESPACE, key(secret))
             .map(JoinTokens::parse)
             .filter(each -> !hasLeft(each.token()))

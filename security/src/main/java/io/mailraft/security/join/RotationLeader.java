@@ -52,7 +52,7 @@ public final class RotationLeader {
     this.secretsKey = secretsKey;
     this.authority = authority;
     this.tokens = tokens;
-    this.store = new RotationStore(queue::entries);
+    this.store = new RotationStore(queue.entries());
   }
 
   /**

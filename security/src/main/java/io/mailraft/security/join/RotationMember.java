@@ -54,7 +54,7 @@ public final class RotationMember {
     this.secretsKey = secretsKey;
     this.agreement = agreement;
     this.certificate = certificate;
-    this.store = new RotationStore(queue::entries);
+    this.store = new RotationStore(queue.entries());
   }
 
   /**

@@ -37,7 +37,7 @@ public final class RotationOrders {
     this.queue = queue;
     this.secretsKey = secretsKey;
     this.agreement = agreement;
-    this.store = new RotationStore(queue::entries);
+    this.store = new RotationStore(queue.entries());
   }
 
   /**

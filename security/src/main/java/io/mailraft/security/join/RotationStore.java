@@ -12,10 +12,9 @@ import io.mailraft.queue.replica.KeyValueStore.Change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** Replicated state of the last rotation of the keys, and the report of each member. */
-record RotationStore(Supplier<KeyValueStore> entries) {
+record RotationStore(KeyValueStore entries) {
   /** Reason why no machine can join now. */
   static final String NO_JOINS =
       "the keys of the cluster are being replaced; create a token when \"mailraft node rotate-keys"
@@ -35,7 +34,6 @@ record RotationStore(Supplier<KeyValueStore> entries) {
   /** Returns the last rotation; empty if there was none. */
   Optional<State> last() {
     return entries
-        .get()
         .get(NAMESPACE, STATE)
         .map(row -> new State(parse(StoredRotation.parser(), row), row.revision()));
   }
@@ -53,13 +51,12 @@ record RotationStore(Supplier<KeyValueStore> entries) {
   boolean write(long revision, StoredRotation next, List<Change> others) throws QueueException {
     List<Change> changes = new ArrayList<>(others);
     changes.add(new Change(NAMESPACE, STATE, Optional.of(next.toByteString()), revision));
-    return entries.get().write(changes);
+    return entries.write(changes);
   }
 
   /** Returns what a node has done in a rotation. */
   StoredRotationReport report(StoredRotation rotation, String node) {
     return entries
-        .get()
         .get(NAMESPACE, REPORT + node)
         .map(row -> parse(StoredRotationReport.parser(), row))
         .filter(report -> report.getId().equals(rotation.getId()))
@@ -67,13 +64,13 @@ record RotationStore(Supplier<KeyValueStore> entries) {
   }
 
   void setReport(String node, StoredRotationReport report) throws QueueException {
-    entries.get().put(NAMESPACE, REPORT + node, report.toByteString());
+    entries.put(NAMESPACE, REPORT + node, report.toByteString());
   }
 
   /** Waits until the replica of this node has all that was committed before. */
   void catchUp() throws QueueException {
     // A write returns when this node has applied it. This one changes nothing.
-    var _ = entries.get().write(List.of(new Change(NAMESPACE, "none", Optional.empty(), 0)));
+    var _ = entries.write(List.of(new Change(NAMESPACE, "none", Optional.empty(), 0)));
   }
 
   /** Returns the name to which the wrapped key of a node is bound. */

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Secrets of the cluster by name, such as passwords for relay hosts. They are replicated in
@@ -28,10 +27,9 @@ public final class SecretStore implements SecretReader {
 
   private final SecretsKey key;
   private final SecretsKeyAgreement agreement;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
 
-  public SecretStore(
-      SecretsKey key, SecretsKeyAgreement agreement, Supplier<KeyValueStore> entries) {
+  public SecretStore(SecretsKey key, SecretsKeyAgreement agreement, KeyValueStore entries) {
     this.key = key;
     this.agreement = agreement;
     this.entries = entries;
@@ -47,7 +45,7 @@ public final class SecretStore implements SecretReader {
 
   /** Returns whether there is a secret with this name. */
   public boolean exists(String name) {
-    return entries.get().get(NAMESPACE, name).isPresent();
+    return entries.get(NAMESPACE, name).isPresent();
   }
 
   /** Creates or replaces a secret. */
@@ -57,9 +55,8 @@ public final class SecretStore implements SecretReader {
       throw new SecretsUnavailableException(problem.get());
     }
     try {
-      entries
-          .get()
-          .put(NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret).toByteString());
+      entries.put(
+          NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret).toByteString());
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }
@@ -75,9 +72,7 @@ public final class SecretStore implements SecretReader {
       ByteString sealed = key.seal(SealedEntries.SECRET.bound(name), secret).toByteString();
       // Not written if another node has created the secret at the same time.
       var _ =
-          entries
-              .get()
-              .write(List.of(new KeyValueStore.Change(NAMESPACE, name, Optional.of(sealed), 0)));
+          entries.write(List.of(new KeyValueStore.Change(NAMESPACE, name, Optional.of(sealed), 0)));
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }
@@ -85,11 +80,11 @@ public final class SecretStore implements SecretReader {
 
   /** Deletes a secret. Returns whether it existed. */
   public boolean remove(String name) throws SecretsUnavailableException {
-    if (entries.get().get(NAMESPACE, name).isEmpty()) {
+    if (entries.get(NAMESPACE, name).isEmpty()) {
       return false;
     }
     try {
-      entries.get().delete(NAMESPACE, name);
+      entries.delete(NAMESPACE, name);
       return true;
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not deleted: " + e.getMessage(), e);
@@ -102,7 +97,7 @@ public final class SecretStore implements SecretReader {
    * @throws IOException if this node cannot decrypt it
    */
   public Optional<byte[]> get(String name) throws IOException {
-    Optional<KeyValueTable.Row> row = entries.get().get(NAMESPACE, name);
+    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, name);
     if (row.isEmpty()) {
       return Optional.empty();
     }
@@ -136,6 +131,6 @@ public final class SecretStore implements SecretReader {
    * @param after only names after this one
    */
   public List<KeyValueTable.Row> list(String after, int limit) {
-    return entries.get().list(NAMESPACE, "", after, limit);
+    return entries.list(NAMESPACE, "", after, limit);
   }
 }

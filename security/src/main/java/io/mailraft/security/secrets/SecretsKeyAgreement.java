@@ -23,7 +23,7 @@ public final class SecretsKeyAgreement {
   private final String node;
   private final SecretsKey key;
   private final boolean isOperatorFile;
-  private final Supplier<KeyValueStore> entries;
+  private final KeyValueStore entries;
   private final Supplier<Collection<String>> liveNodes;
 
   /**
@@ -37,7 +37,7 @@ public final class SecretsKeyAgreement {
       String node,
       SecretsKey key,
       boolean isOperatorFile,
-      Supplier<KeyValueStore> entries,
+      KeyValueStore entries,
       Supplier<Collection<String>> liveNodes) {
     this.node = node;
     this.key = key;
@@ -71,7 +71,7 @@ public final class SecretsKeyAgreement {
             key.fingerprints(),
             Optional.of(key.file().toAbsolutePath().toString()).filter(_ -> isOperatorFile));
     try {
-      entries.get().put(NAMESPACE, node, ByteString.copyFromUtf8(own.text()));
+      entries.put(NAMESPACE, node, ByteString.copyFromUtf8(own.text()));
     } catch (QueueException e) {
       // During an upgrade or an election. The caller repeats this.
       LOG.debug("fingerprint of the secrets key not stored", e);
@@ -81,7 +81,6 @@ public final class SecretsKeyAgreement {
   /** Returns the keys of a node; empty if it has not reported them. */
   public Optional<NodeKeys> announced(String name) {
     return entries
-        .get()
         .get(NAMESPACE, name)
         .map(KeyValueTable.Row::value)
         .map(ByteString::toStringUtf8)

@@ -82,10 +82,10 @@ class DkimKeysTest {
     opened.push(dns);
     InstantSource clock = InstantSource.system();
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
-    agreement = new SecretsKeyAgreement("n1", key, false, queue::entries, () -> liveNodes);
-    secrets = new SecretStore(key, agreement, queue::entries);
-    keys = new DkimKeys(key, agreement, queue::entries, clock);
-    provided = new ProvidedKeys(key, agreement, queue::entries, clock);
+    agreement = new SecretsKeyAgreement("n1", key, false, queue.entries(), () -> liveNodes);
+    secrets = new SecretStore(key, agreement, queue.entries());
+    keys = new DkimKeys(key, agreement, queue.entries(), clock);
+    provided = new ProvidedKeys(key, agreement, queue.entries(), clock);
     selector =
         new DkimKeySelector(
             keys, provided, () -> Optional.of("provider.example"), _ -> false, "n1");
@@ -96,7 +96,7 @@ class DkimKeysTest {
             Runnable::run);
     DkimTasks tasks =
         new DkimTasks(
-            keys, provided, agreement, queue::entries, resolver, directory.resolve("keys"), clock);
+            keys, provided, agreement, queue.entries(), resolver, directory.resolve("keys"), clock);
     opened.push(tasks);
     tasks.start();
     // The key-value store needs the format level of this version.
@@ -360,7 +360,7 @@ class DkimKeysTest {
         "0123456789abcdef".repeat(4) + "\n" + Files.readString(directory.resolve("secrets.key")));
     SecretsKeyAgreement rotated =
         new SecretsKeyAgreement(
-            "n3", SecretsKey.open(file), false, queue::entries, () -> List.of("n1", "n3"));
+            "n3", SecretsKey.open(file), false, queue.entries(), () -> List.of("n1", "n3"));
     assertThat(rotated.problem().orElseThrow()).contains("copy the key file of n3 to n1");
     liveNodes = List.of("n1", "n3");
     try {
@@ -377,7 +377,7 @@ class DkimKeysTest {
     SecretsKey other = SecretsKey.open(directory.resolve("other.key"));
     DkimKeySelector elsewhere =
         new DkimKeySelector(
-            new DkimKeys(other, agreement, queue::entries, InstantSource.system()),
+            new DkimKeys(other, agreement, queue.entries(), InstantSource.system()),
             provided,
             Optional::empty,
             _ -> false,

@@ -66,9 +66,9 @@ class JoinTokensTest {
     queue = LoneQueue.start(Files.createDirectory(directory.resolve("data")));
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     SecretsKeyAgreement agreement =
-        new SecretsKeyAgreement("n1", key, false, queue::entries, () -> List.of("n1"));
-    tokens = new JoinTokens(queue::entries, queue.members()::member, () -> now);
-    authority = new ClusterAuthority(key, agreement, queue::entries, () -> now);
+        new SecretsKeyAgreement("n1", key, false, queue.entries(), () -> List.of("n1"));
+    tokens = new JoinTokens(queue.entries(), queue.members()::member, () -> now);
+    authority = new ClusterAuthority(key, agreement, queue.entries(), () -> now);
     // The key-value store needs the format level of this version.
     Await.until(TIMEOUT, "secrets can be stored", () -> agreement.problem().isEmpty());
     authority.createIfMissing("example");

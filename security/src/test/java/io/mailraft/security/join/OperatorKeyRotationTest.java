@@ -37,9 +37,9 @@ class OperatorKeyRotationTest {
     Queue queue = LoneQueue.start(data);
     SecretsKey key = SecretsKey.open(file);
     SecretsKeyAgreement agreement =
-        new SecretsKeyAgreement("n1", key, true, queue::entries, () -> List.of("n1"));
-    ClusterAuthority authority = new ClusterAuthority(key, agreement, queue::entries, clock);
-    JoinTokens tokens = new JoinTokens(queue::entries, queue.members()::member, clock);
+        new SecretsKeyAgreement("n1", key, true, queue.entries(), () -> List.of("n1"));
+    ClusterAuthority authority = new ClusterAuthority(key, agreement, queue.entries(), clock);
+    JoinTokens tokens = new JoinTokens(queue.entries(), queue.members()::member, clock);
     try (CertificateRenewal renewal =
         new CertificateRenewal(
             "n1",
@@ -51,7 +51,7 @@ class OperatorKeyRotationTest {
             clock)) {
       Await.until(
           Duration.ofSeconds(60), "secrets can be stored", () -> agreement.problem().isEmpty());
-      SecretStore secrets = new SecretStore(key, agreement, queue::entries);
+      SecretStore secrets = new SecretStore(key, agreement, queue.entries());
       byte[] large = "x".repeat(SecretStore.BYTES_MAX).getBytes(UTF_8);
       for (int number = 0; number < SECRETS; number++) {
         secrets.set("secret-" + number, large);

@@ -1,0 +1,97 @@
+package io.mailraft.node.adapter;
+
+import io.mailraft.config.receiver.Throttle;
+import io.mailraft.delivery.ClaimDemandListener;
+import io.mailraft.delivery.SendPermits;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.grants.SlotSpacing;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Adapter that passes the requests of delivery for send permits and claims to the queue. */
+public final class DemandAdapter implements SendPermits, ClaimDemandListener {
+  /**
+   * Interval of retries for a warm-up whose daily sends are used up. The next day has a new
+   * counter.
+   */
+  private static final long NEW_DAY_SECONDS = 30;
+
+  private final Queue queue;
+
+  public DemandAdapter(Queue queue) {
+    this.queue = queue;
+  }
+
+  @Override
+  public int take(List<String> counters, int most) {
+    return queue.sends().take(today(counters), most);
+  }
+
+  @Override
+  public boolean ready(List<String> counters) {
+    return queue.sends().slots().ready(today(counters));
+  }
+
+  @Override
+  public void await(List<String> counters, int sends, Runnable room) {
+    List<String> dated = today(counters);
+    if (dated.equals(counters)) {
+      queue.sends().await(counters, sends, room);
+      return;
+    }
+    // The daily sends of a warm-up may be used up. The next day has a new counter, so retry later.
+    AtomicBoolean called = new AtomicBoolean();
+    Runnable once =
+        () -> {
+          if (called.compareAndSet(false, true)) {
+            room.run();
+          }
+        };
+    queue.sends().await(dated, sends, once);
+    CompletableFuture.delayedExecutor(NEW_DAY_SECONDS, TimeUnit.SECONDS)
+        .execute(
+            () -> {
+              if (!called.get()) {
+                queue.sends().forget(dated);
+                once.run();
+              }
+            });
+  }
+
+  @Override
+  public boolean spent(String warmUpCounter) {
+    return queue.sends().slots().spent(today(List.of(warmUpCounter)).getFirst());
+  }
+
+  /** Returns the counters, with the current date appended to those of warm-ups. */
+  private static List<String> today(List<String> counters) {
+    for (String counter : counters) {
+      if (counter.startsWith(Throttle.WARM_UP)) {
+        // Wall clock, because warm-up limits are per calendar day. The leader checks the date too.
+        Instant now = Instant.now();
+        return counters.stream()
+            .map(each -> each.startsWith(Throttle.WARM_UP) ? SlotSpacing.dated(each, now) : each)
+            .toList();
+      }
+    }
+    return counters;
+  }
+
+  @Override
+  public void zoneDemand(String zone, int claims) {
+    queue.setZoneDemand(zone, claims);
+  }
+
+  @Override
+  public void limitDomain(String zone, String domain, int claims) {
+    queue.limitDomain(zone, domain, claims);
+  }
+
+  @Override
+  public void unlimitDomain(String zone, String domain) {
+    queue.unlimitDomain(zone, domain);
+  }
+}
