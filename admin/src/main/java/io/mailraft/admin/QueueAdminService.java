@@ -87,7 +87,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         .setSource(delivery.getSource())
         .setState(DeliverySelection.state(row).name().toLowerCase(Locale.ROOT))
         .setAttempts(delivery.getAttempts())
-        .setAcceptedMillis(DeliverySelection.acceptedMillis(row.message()))
+        .setAcceptedMillis(row.message().getStampMillis())
         .setNextMillis(
             delivery.getState() == DeliveryState.DELIVERY_DEFERRED ? delivery.getNextMillis() : 0)
         .setCategory(ReplyCategories.name(delivery.getCategory()))

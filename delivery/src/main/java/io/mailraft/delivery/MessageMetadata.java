@@ -52,7 +52,10 @@ public record MessageMetadata(
     signingKeys = List.copyOf(signingKeys);
   }
 
-  /** Creates metadata of a message without an account whose body was not examined. */
+  /**
+   * Creates metadata of a message without an account whose body needs no conversion, and is not
+   * signed.
+   */
   public MessageMetadata(
       String sender,
       long bodyBytes,
@@ -79,7 +82,7 @@ public record MessageMetadata(
         listener,
         tls,
         "",
-        BodyProperties.UNKNOWN,
+        BodyProperties.EMPTY,
         SigningPermission.NONE,
         List.of(),
         bornNanos,

@@ -288,7 +288,7 @@ public final class Node implements AutoCloseable {
             claim -> forwardedSenders.isForwarded(claim.message().sender(), claim.zone()),
             config.node().id());
     queue.entries().onChange(signingKeys);
-    this.adapter = new QueueDeliveryAdapter(queue, replies);
+    this.adapter = new QueueDeliveryAdapter(queue);
     this.suppressionList = new SuppressionList(queue.entries(), this::suppressionSettings, clock);
     queue.entries().onChange(suppressionList);
     this.work =
@@ -804,7 +804,7 @@ public final class Node implements AutoCloseable {
         && smtp.get(index).change(requireNonNull(parts.group(2)), next.get(index));
   }
 
-  /** Returns whether the cluster supports a change of addresses without a restart. */
+  /** Changes the addresses, and returns true, unless this node has not joined the cluster yet. */
   private boolean changeAddresses(List<InetAddress> sources) {
     if (!queue.announce(addresses(config, sources))) {
       return false;

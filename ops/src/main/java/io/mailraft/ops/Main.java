@@ -15,7 +15,6 @@ import io.mailraft.ops.cluster.NodeCommand;
 import io.mailraft.ops.cluster.ShardsCommand;
 import io.mailraft.ops.cluster.StatusCommand;
 import io.mailraft.ops.cluster.VerifyStateCommand;
-import io.mailraft.ops.command.CommandNames;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
@@ -121,15 +120,14 @@ public final class Main {
   }
 
   public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
-    String[] words = CommandNames.current(args);
-    CommandLine line = commands(words.length == 0 ? "" : words[0]);
+    CommandLine line = commands(args.length == 0 ? "" : args[0]);
     line.setOut(out);
     line.setErr(err);
     line.setColorScheme(CommandLine.Help.defaultColorScheme(ansi));
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setExecutionExceptionHandler(Main::explain);
     line.setParameterExceptionHandler(Main::rejectArguments);
-    return line.execute(untilUnknownCommand(line, words));
+    return line.execute(untilUnknownCommand(line, args));
   }
 
   /**

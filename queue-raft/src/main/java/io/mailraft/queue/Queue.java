@@ -211,7 +211,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             replicas.control(),
             settings.node().id(),
             ThreadLocalRandom.current().nextLong(),
-            RecordCompatibility.withRecordKinds(settings.addresses()),
+            RecordCompatibility.withLevel(settings.addresses()),
             settings.cluster().leaseTerm(),
             System::nanoTime);
     this.throttles = new ThrottleClient(replicas.controlClient(), replicas.control(), lease::held);
@@ -265,14 +265,14 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     }
   }
 
-  /** Reports the refusals of the last moment, unless a node is too old for automatic actions. */
+  /** Reports the refusals of the last moment. */
   private void reportRefusals() {
     if (actions.reporter().isEmpty()) {
       return;
     }
     Optional<NodeLease.Lease> held = lease.held();
     Optional<PeerService> leader = replicas.controlClient().leaderPeer();
-    if (held.isPresent() && leader.isPresent() && olderNodes().isEmpty()) {
+    if (held.isPresent() && leader.isPresent()) {
       actions.reporter().flush(held.get().node(), leader.get()::reportRefusals);
     }
   }
@@ -378,14 +378,13 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   /**
    * Announces other addresses of this node to the cluster while the node runs.
    *
-   * @return whether the cluster supports this; if not, the node must be restarted
+   * @return false if this node has not joined the cluster yet
    */
   public boolean announce(NodeAddresses addresses) {
-    // Nodes of an older version would end the lease, and with it the claims of this node.
-    if (!joined().isDone() || !olderNodes().isEmpty()) {
+    if (!joined().isDone()) {
       return false;
     }
-    lease.announce(RecordCompatibility.withRecordKinds(addresses));
+    lease.announce(RecordCompatibility.withLevel(addresses));
     return true;
   }
 

@@ -8,7 +8,7 @@ import java.net.InetAddress;
  *
  * @param poolEntry how the pool of a zone names the source, like {@code address: 192.0.2.10}
  * @param publicAddress address that receivers see: behind NAT, another one than the local address
- * @param helo name in EHLO; empty if it is unknown, because the node has an older version
+ * @param helo name in EHLO; empty if it is unknown
  * @param zone a zone that uses the source
  */
 public record SenderSource(String poolEntry, InetAddress publicAddress, String helo, String zone) {

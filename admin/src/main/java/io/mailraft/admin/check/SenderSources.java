@@ -107,12 +107,10 @@ record SenderSources(
 
   /** Returns the sources that only the zones with them in their pools use, by their ids. */
   private Set<String> reserved() {
-    return cluster.document().exclusivePools()
-        ? zones.values().stream()
-            .flatMap(zone -> zone.pool().sources().stream())
-            .map(PoolSource::id)
-            .collect(Collectors.toSet())
-        : Set.of();
+    return zones.values().stream()
+        .flatMap(zone -> zone.pool().sources().stream())
+        .map(PoolSource::id)
+        .collect(Collectors.toSet());
   }
 
   private String heloOf(String source) {

@@ -323,19 +323,10 @@ public final class WhyRpc {
     return reasons;
   }
 
-  /**
-   * Returns who held a delivery, and why. Versions before format level 1 stored it as the reply.
-   */
-  private static String heldReason(StoredDelivery held) {
-    return held.getHeldReason().isEmpty() ? held.getReply() : held.getHeldReason();
-  }
-
   private WaitReason held(ListedDelivery row) {
-    WaitReason.Builder reason = reason("", "held", heldReason(row.delivery())).toBuilder();
-    if (row.delivery().getHeldMillis() > 0) {
-      reason.setForMillis(since(row.delivery().getHeldMillis()));
-    }
-    return reason.build();
+    return reason("", "held", row.delivery().getHeldReason()).toBuilder()
+        .setForMillis(since(row.delivery().getHeldMillis()))
+        .build();
   }
 
   /** Returns the suspensions that stop a delivery: of its zone, its domain or site, its account. */

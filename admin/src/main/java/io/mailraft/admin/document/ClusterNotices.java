@@ -1,15 +1,10 @@
 package io.mailraft.admin.document;
 
-import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.raft.member.Member;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Notices to operators about the cluster, for example that a node must be upgraded. */
 public final class ClusterNotices {
@@ -56,7 +51,6 @@ public final class ClusterNotices {
                 + obstacle);
       }
     }
-    sharedPools().ifPresent(all::add);
     queue
         .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));
@@ -67,33 +61,5 @@ public final class ClusterNotices {
             pending -> DocumentRpcs.describe(pending) + "; to keep it, run mailraft config confirm")
         .ifPresent(all::add);
     return all;
-  }
-
-  /**
-   * Returns a warning if zones without a pool still use the addresses of pools, as in a document
-   * that was applied by an older version.
-   */
-  private Optional<String> sharedPools() {
-    ClusterState cluster = queue.cluster();
-    Optional<ClusterDocumentSettings> document = queue.settings();
-    if (document.isEmpty() || cluster.document().exclusivePools()) {
-      return Optional.empty();
-    }
-    List<String> without =
-        document.get().zones().values().stream()
-            .filter(zone -> zone.pool().sources().isEmpty())
-            .map(ZoneConfig::name)
-            .toList();
-    if (without.isEmpty() || without.size() == document.get().zones().size()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "zones without a pool ("
-            + String.join(", ", without)
-            + ") also send from addresses of pools; this ends with the first \"mailraft config"
-            + " apply\" after all nodes are upgraded"
-            + ChangeSafety.unserved(document.get(), cluster).stream()
-                .map(problem -> "; then " + problem)
-                .collect(Collectors.joining()));
   }
 }

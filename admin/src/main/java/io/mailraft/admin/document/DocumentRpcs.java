@@ -180,12 +180,8 @@ public final class DocumentRpcs {
     }
     Map<String, String> reroutes = reroutes(request, next, present);
     long nextVersion = present.version() + 1;
-    // Also if the text is the same, a new version reserves the addresses of pools.
-    boolean reservesPools = !present.exclusivePools() && cluster.get().level() > 0;
     boolean changed =
-        !DocumentDiff.same(present.yaml(), next.body())
-            || !reroutes.equals(present.reroutes())
-            || reservesPools;
+        !DocumentDiff.same(present.yaml(), next.body()) || !reroutes.equals(present.reroutes());
     if (changed && repeated) {
       throw conflict(expected.getAsLong(), present);
     }

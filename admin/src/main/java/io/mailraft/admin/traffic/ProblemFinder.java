@@ -171,8 +171,8 @@ final class ProblemFinder {
                     WARNING,
                     "node-not-ready",
                     "Node " + node + " does not answer",
-                    "no answer within a second, or an older version",
-                    "check the node and its network; upgrade it if its version is older")
+                    "no answer within a second",
+                    "check the node and its network")
                 .setNode(node)
                 .build());
       }

@@ -48,8 +48,7 @@ class SenderSourcesTest {
     return new SenderSources(
             settings.zones(),
             new Router(settings.zones()),
-            new ClusterState(
-                1, Map.of("n1", node), new ClusterDocument(1, ZONES, "", 0, "", Map.of(), true)),
+            new ClusterState(1, Map.of("n1", node), new ClusterDocument(1, ZONES, "", 0)),
             List.of(InetAddress.ofLiteral("192.0.2.99")),
             "n1",
             Map.of("n1", "mail.example.com")::get)

@@ -21,13 +21,13 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ChangeSafetyTest {
-  private static NodeRecord node(int number, long epoch, int level, String... sources) {
+  private static NodeRecord node(int number, long epoch, String... sources) {
     return new NodeRecord(
         number,
         "n" + number,
         1,
         epoch,
-        NodeAddresses.newBuilder().addAllSources(List.of(sources)).setLevel(level).build());
+        NodeAddresses.newBuilder().addAllSources(List.of(sources)).build());
   }
 
   private static Optional<String> objection(String document, NodeRecord... nodes)
@@ -45,16 +45,13 @@ class ChangeSafetyTest {
   void a_zone_without_a_pool_needs_an_address_outside_of_pools() throws ConfigException {
     String document =
         "zones: { bulk: { pool: [ { address: 192.0.2.1 }, { address: 192.0.2.2 } ] } }";
-    assertThat(objection(document, node(1, 5, 1, "192.0.2.1"), node(2, 6, 1, "192.0.2.2")))
+    assertThat(objection(document, node(1, 5, "192.0.2.1"), node(2, 6, "192.0.2.2")))
         .contains(
             "no live node can serve zone default: all addresses of the live nodes belong to pools"
                 + " (n1: 192.0.2.1, n2: 192.0.2.2); give the zone a pool, or add another address to"
                 + " node.addresses of a node");
-    assertThat(objection(document, node(1, 5, 1, "192.0.2.1", "192.0.2.3"))).isEmpty();
-    assertThat(objection(document, node(1, 5, 1, "192.0.2.1"), node(2, 6, 1))).isEmpty();
-    // Older nodes use the addresses of pools for all zones.
-    assertThat(objection(document, node(1, 5, 1, "192.0.2.1"), node(2, 6, 0, "192.0.2.2")))
-        .isEmpty();
+    assertThat(objection(document, node(1, 5, "192.0.2.1", "192.0.2.3"))).isEmpty();
+    assertThat(objection(document, node(1, 5, "192.0.2.1"), node(2, 6))).isEmpty();
   }
 
   @Test
@@ -62,7 +59,7 @@ class ChangeSafetyTest {
     ClusterState cluster =
         new ClusterState(
             1,
-            Map.of("n1", node(1, 5, 1, "192.0.2.1"), "n2", node(2, 0, 1, "192.0.2.2")),
+            Map.of("n1", node(1, 5, "192.0.2.1"), "n2", node(2, 0, "192.0.2.2")),
             new ClusterDocument(1, "", "", 0));
     String bulk = "zones: { bulk: { pool: [ { address: 192.0.2.1 }, { address: 192.0.2.%d } ] } }";
     assertThat(ChangeSafety.unowned(ClusterDocumentYaml.parse(bulk.formatted(2), "f"), cluster))
@@ -80,7 +77,7 @@ class ChangeSafetyTest {
     ClusterState cluster =
         new ClusterState(
             1,
-            Map.of("n1", node(1, 5, 1, "192.0.2.1"), "n2", node(2, 6, 1, "192.0.2.2")),
+            Map.of("n1", node(1, 5, "192.0.2.1"), "n2", node(2, 6, "192.0.2.2")),
             new ClusterDocument(1, "", "", 0));
     ClusterDocumentSettings unknown = ClusterDocumentYaml.parse(pool.formatted("n3"), "f");
     assertThat(ChangeSafety.objection(Set.of("far"), Optional.empty(), unknown, cluster))
@@ -99,8 +96,8 @@ class ChangeSafetyTest {
     assertThat(
             objection(
                 "zones: { far: { pool: [ { address: 192.0.2.2 } ] } }",
-                node(1, 5, 1),
-                node(2, 0, 1, "192.0.2.2")))
+                node(1, 5),
+                node(2, 0, "192.0.2.2")))
         .contains(
             "no live node can serve zone far: its pool needs 192.0.2.2; start n2, or add an address"
                 + " of a live node to the pool");
@@ -112,7 +109,7 @@ class ChangeSafetyTest {
     ClusterState cluster =
         new ClusterState(
             1,
-            Map.of("n1", node(1, 5, 1, "192.0.2.1", "192.0.2.2")),
+            Map.of("n1", node(1, 5, "192.0.2.1", "192.0.2.2")),
             new ClusterDocument(1, "", "", 0),
             Map.of(),
             new SuspendedTargets(
@@ -135,7 +132,7 @@ class ChangeSafetyTest {
     ClusterState outage =
         new ClusterState(
             1,
-            Map.of("n1", node(1, 5, 1), "n2", node(2, 0, 1, "192.0.2.2")),
+            Map.of("n1", node(1, 5), "n2", node(2, 0, "192.0.2.2")),
             new ClusterDocument(1, "", "", 0));
     String far = "zones: { far: { pool: [ { address: 192.0.2.2 } ], connections: %d } }";
     Optional<ClusterDocumentSettings> current =

@@ -38,7 +38,6 @@ final class RuleVersionsTest {
   @Test
   void the_control_group_of_a_new_cluster_gets_the_version(@TempDir Path directory)
       throws Exception {
-    // The first record of a new cluster has no fields that older versions do not know.
     try (Queue queue = LoneQueue.start(directory)) {
       Await.until(
           Duration.ofSeconds(30),

@@ -18,27 +18,7 @@ public final class DocumentKeys {
    * it, have at least its level, and need no entry of their own. While the cluster has older nodes,
    * a document that uses one of them is refused.
    */
-  private static final Map<String, Integer> SINCE =
-      Map.ofEntries(
-          Map.entry("receivers", 1),
-          Map.entry("zones.*.receivers", 1),
-          Map.entry("zones.*.pool[].node", 1),
-          Map.entry("zones.*.pool[].publicAddress", 1),
-          Map.entry("zones.*.pool[].warmup.overflow", 1),
-          Map.entry("zones.*.tls", 1),
-          Map.entry("zones.*.implicitTls", 1),
-          Map.entry("zones.*.certificateName", 1),
-          Map.entry("zones.*.certificateSha256", 1),
-          Map.entry("zones.*.auth", 1),
-          Map.entry("dkim", 1),
-          Map.entry("webhooks", 1),
-          Map.entry("replies", 1),
-          Map.entry("notifications", 1),
-          Map.entry("mailerDaemon", 1),
-          Map.entry("suppression", 1),
-          Map.entry("reports", 1),
-          Map.entry("hooks", 1),
-          Map.entry("rewriting", 1));
+  private static final Map<String, Integer> SINCE = Map.ofEntries();
 
   /** Highest format level that a key or value of this version requires. */
   public static final int LEVEL = SINCE.values().stream().max(Integer::compare).orElse(0);

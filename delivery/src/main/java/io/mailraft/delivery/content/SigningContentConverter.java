@@ -107,9 +107,7 @@ public final class SigningContentConverter implements ContentConverter {
   private Converted convert(
       MessageContentReader contents, Claim claim, boolean eightBitMime, LargeHeaderPermit permit)
       throws IOException {
-    BodyProperties known = claim.message().body();
-    BodyProperties body =
-        known.hash().isEmpty() ? scan(contents, claim.messageId(), permit) : known;
+    BodyProperties body = claim.message().body();
     StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()), permit);
     try {
       Plan plan =
@@ -164,18 +162,6 @@ public final class SigningContentConverter implements ContentConverter {
     byte[] all = Arrays.copyOf(added, added.length + header.length);
     System.arraycopy(header, 0, all, added.length, header.length);
     return all;
-  }
-
-  /** Examines a body that was stored by an older version. */
-  private static BodyProperties scan(
-      MessageContentReader contents, String id, LargeHeaderPermit permit) throws IOException {
-    BodyScanner scanner = new BodyScanner();
-    try (StoredMessage stored = StoredMessage.open(contents.open(id), permit)) {
-      for (byte[] chunk = stored.next(); chunk.length > 0; chunk = stored.next()) {
-        scanner.update(chunk, 0, chunk.length);
-      }
-    }
-    return scanner.finish();
   }
 
   private Converted sign(

@@ -16,11 +16,9 @@ import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
-import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.mail.mime.BodyProperties;
-import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.MessageId;
@@ -51,11 +49,9 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeliveryAdapter.class);
 
   private final Queue queue;
-  private final ReplyClassifier classifier;
 
-  public QueueDeliveryAdapter(Queue queue, ReplyClassifier classifier) {
+  public QueueDeliveryAdapter(Queue queue) {
     this.queue = queue;
-    this.classifier = classifier;
   }
 
   /** Converts claims to the type of delivery. Claims of one message share its metadata. */
@@ -111,18 +107,9 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
   }
 
   /** Returns the source that a greylisting host expects the next attempt from. */
-  private Optional<String> greylistedFrom(StoredDelivery delivery) {
+  private static Optional<String> greylistedFrom(StoredDelivery delivery) {
     return Optional.of(delivery.getSource())
-        .filter(source -> !source.isEmpty() && category(delivery) == ReplyCategory.GREYLISTED);
-  }
-
-  /** Returns the category of the last reply. Versions before format level 1 did not store it. */
-  private ReplyCategory category(StoredDelivery delivery) {
-    return delivery.getCategory() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED
-        ? delivery.getCategory()
-        : SmtpReply.find(delivery.getReply())
-            .map(reply -> ReplyCategories.stored(classifier.classify("", reply).category()))
-            .orElse(ReplyCategory.REPLY_CATEGORY_UNSPECIFIED);
+        .filter(source -> !source.isEmpty() && delivery.getCategory() == ReplyCategory.GREYLISTED);
   }
 
   private MessageMetadata metadata(ClaimedDelivery delivery) {
@@ -164,9 +151,6 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
 
   private static BodyProperties body(Envelope envelope) {
     BodyForm form = envelope.getBodyForm();
-    if (form == BodyForm.BODY_FORM_UNKNOWN || form == BodyForm.UNRECOGNIZED) {
-      return BodyProperties.UNKNOWN;
-    }
     return new BodyProperties(
         Base64.getEncoder().encodeToString(envelope.getBodyHash().toByteArray()),
         form == BodyForm.EIGHT_BIT_BODY || form == BodyForm.EIGHT_BIT_LONG_LINES,

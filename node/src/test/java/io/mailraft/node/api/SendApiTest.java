@@ -386,11 +386,9 @@ class SendApiTest extends SendApiCase {
             "?tag=a&tag=b",
             "tag must not be repeated",
             "?to=ada@example.net",
-            "for addresses use recipient and sender",
+            "unknown query parameter 'to'",
             "?after=yesterday",
-            "after must be a time such as after=2026-01-31T10:00:00Z",
-            "?after=2026-01-31T10:00:00Z&from=2030-01-31T10:00:00Z",
-            "from is the older name of after");
+            "after must be a time such as after=2026-01-31T10:00:00Z");
     for (Map.Entry<String, String> one : wrong.entrySet()) {
       HttpResponse<String> answer = get(MESSAGES, "", one.getKey());
       assertThat(answer.statusCode()).as(one.getKey()).isEqualTo(400);

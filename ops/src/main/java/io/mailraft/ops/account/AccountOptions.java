@@ -44,12 +44,6 @@ final class AccountOptions {
               + " cluster; operate: also changes them; admin: everything. Repeatable.")
   private @Nullable List<AccountRole> roles;
 
-  @Option(names = "--read", hidden = true, description = "As --role send,read.")
-  private boolean read;
-
-  @Option(names = "--operate", hidden = true, description = "As --role send,operate.")
-  private boolean operate;
-
   @Option(
       names = "--trust-routing",
       negatable = true,
@@ -96,16 +90,10 @@ final class AccountOptions {
   /** Returns an account with the given options. */
   AccountInfo apply(AccountInfo before) {
     AccountInfo.Builder account = before.toBuilder();
-    if (roles != null || read || operate || account.getRolesCount() == 0) {
+    if (roles != null || account.getRolesCount() == 0) {
       account.clearRoles();
       Objects.requireNonNullElse(roles, List.of(AccountRole.SEND))
           .forEach(role -> account.addRoles(role.toProto()));
-      if (read) {
-        account.addRoles(Role.READ);
-      }
-      if (operate) {
-        account.addRoles(Role.OPERATE);
-      }
     }
     trustRouting.ifPresent(account::setTrustRouting);
     if (domains != null) {

@@ -124,9 +124,9 @@ public final class QueueCommand implements Callable<Integer> {
     return TimeUnit.MILLISECONDS.toSeconds(view.getNowMillis() - view.getAgesMillis());
   }
 
-  /** Returns whether the counts are old. Older nodes do not send the time of their answer. */
+  /** Returns whether the counts are old. */
   private static boolean isOld(SummarizeQueueResponse view) {
-    return view.getNowMillis() > 0 && age(view) > RECENT.toSeconds();
+    return age(view) > RECENT.toSeconds();
   }
 
   /** Requests the view until the node has counted the queue, or for a limited time. */

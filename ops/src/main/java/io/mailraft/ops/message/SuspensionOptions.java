@@ -20,7 +20,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 
 /** Options of the commands that suspend and resume delivery, and their execution. */
 public final class SuspensionOptions {
@@ -57,13 +56,9 @@ public final class SuspensionOptions {
         description = "Mail of an account; new mail gets 450.")
     private Optional<String> account = Optional.empty();
 
-    /** For the former "zone suspend ZONE". */
-    @Parameters(hidden = true, arity = "0..1")
-    private Optional<String> positional = Optional.empty();
-
     private Map<String, String> given() {
       Map<String, String> given = new LinkedHashMap<>();
-      zone.or(() -> positional).ifPresent(name -> given.put("zone", name));
+      zone.ifPresent(name -> given.put("zone", name));
       domain.ifPresent(name -> given.put("domain", name));
       site.ifPresent(name -> given.put("site", name));
       source.ifPresent(name -> given.put("source", name));

@@ -176,7 +176,7 @@ public final class OutcomeReporter implements AutoCloseable {
         }
       };
     } catch (ExecutionException e) {
-      // An incident that older nodes do not support must not block the outcomes after it.
+      // An outcome that is rejected must not block the outcomes after it.
       if (e.getCause() instanceof QueueException refused
           && (refused.reason() == Reason.INVALID || refused.reason() == Reason.OLDER_NODE)) {
         if (batch.size() == 1) {

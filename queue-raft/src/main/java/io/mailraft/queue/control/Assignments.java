@@ -54,16 +54,11 @@ public final class Assignments {
 
   /** No node serves any zone. */
   static final Assignments NONE =
-      new Assignments(
-          new ClusterState(-1, Map.of(), ClusterDocument.NONE), Map.of(), Set.of(), false);
+      new Assignments(new ClusterState(-1, Map.of(), ClusterDocument.NONE), Map.of(), Set.of());
 
-  private Assignments(
-      ClusterState view,
-      Map<String, ZoneConfig> settings,
-      Set<String> suspended,
-      boolean exclusivePools) {
+  private Assignments(ClusterState view, Map<String, ZoneConfig> settings, Set<String> suspended) {
     this.excludedSources = new TreeSet<>(view.targets().active(SuspensionTarget.Kind.SOURCE));
-    Set<String> poolSources = exclusivePools ? poolSources(settings) : Set.of();
+    Set<String> poolSources = poolSources(settings);
     excludedSources.addAll(poolSources);
     this.owners = owners(view);
     this.turn = view.turn();
@@ -150,15 +145,14 @@ public final class Assignments {
 
   /** Computes the assignments for a state of the control group. */
   public static Assignments of(ClusterState view, ClusterDocumentSettings settings) {
-    return new Assignments(
-        view, settings.zones(), view.suspensions().keySet(), view.document().exclusivePools());
+    return new Assignments(view, settings.zones(), view.suspensions().keySet());
   }
 
   /**
    * Computes the assignments after a new document was applied to this state, without suspensions.
    */
   public static Assignments planned(ClusterState view, ClusterDocumentSettings next) {
-    return new Assignments(view, next.zones(), Set.of(), view.level() > 0);
+    return new Assignments(view, next.zones(), Set.of());
   }
 
   private Map<String, List<String>> owners(ClusterState view) {

@@ -13,8 +13,6 @@ import java.util.TreeMap;
  * @param stampMillis time of the change in Unix milliseconds
  * @param comment comment of the author; can be empty
  * @param reroutes removed zones, each with the zone that gets its mail
- * @param exclusivePools whether zones without a pool do not use the addresses of pools; false if
- *     the document was set before all nodes supported this
  */
 public record ClusterDocument(
     long version,
@@ -22,8 +20,7 @@ public record ClusterDocument(
     String author,
     long stampMillis,
     String comment,
-    Map<String, String> reroutes,
-    boolean exclusivePools) {
+    Map<String, String> reroutes) {
   static final ClusterDocument NONE = new ClusterDocument(0, "", "", 0);
 
   public ClusterDocument {
@@ -33,6 +30,6 @@ public record ClusterDocument(
 
   /** Creates a document without a comment and reroutes. */
   public ClusterDocument(long version, String yaml, String author, long stampMillis) {
-    this(version, yaml, author, stampMillis, "", Map.of(), false);
+    this(version, yaml, author, stampMillis, "", Map.of());
   }
 }

@@ -447,9 +447,8 @@ public final class ControlStateMachine implements ReplicatedState {
     }
     int number = free.getAsInt();
     // With a new epoch, the node would lose its claims, and mail that it is sending would be sent
-    // again. Nodes of level 0 start a new epoch here.
-    long epoch =
-        sameProcess.filter(node -> at.level() >= 1).map(NodeRecord::epoch).orElse(at.index());
+    // again.
+    long epoch = sameProcess.map(NodeRecord::epoch).orElse(at.index());
     NodeRecord after =
         new NodeRecord(
             number, record.getName(), record.getIncarnation(), epoch, record.getAddresses());

@@ -34,8 +34,7 @@ record DocumentRow(ClusterDocument document, long token) {
               row.getAuthor(),
               row.getStampMillis(),
               row.getComment(),
-              row.getReroutesMap(),
-              row.getExclusivePools()),
+              row.getReroutesMap()),
           row.getToken());
     } catch (InvalidProtocolBufferException e) {
       throw new ApplyException("cannot parse a row of the cluster document", e);
@@ -50,7 +49,6 @@ record DocumentRow(ClusterDocument document, long token) {
         .setStampMillis(document.stampMillis())
         .setComment(document.comment())
         .putAllReroutes(document.reroutes())
-        .setExclusivePools(document.exclusivePools())
         .setToken(token)
         .build()
         .toByteArray();

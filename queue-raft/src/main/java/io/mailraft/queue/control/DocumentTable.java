@@ -66,8 +66,7 @@ final class DocumentTable {
             record.getAuthor(),
             stampMillis,
             record.getComment(),
-            record.getReroutesMap(),
-            record.getExclusivePools()),
+            record.getReroutesMap()),
         record.getToken());
   }
 

@@ -154,7 +154,6 @@ public final class ClusterDocuments {
                 .setAuthor(change.author())
                 .setComment(change.comment())
                 .putAllReroutes(change.reroutes())
-                .setExclusivePools(true)
                 .setKeep(keep(versions()))
                 .setToken(ThreadLocalRandom.current().nextLong()))
         .build();

@@ -75,14 +75,8 @@ public final class Formats {
     return value instanceof Message message ? reduce(message, level) : value;
   }
 
-  /** Returns the name of a record kind for operators. */
-  public static String feature(Record.KindCase kind) {
-    FieldDescriptor field = Record.getDescriptor().findFieldByNumber(kind.getNumber());
-    return feature(field).orElseGet(field::getName);
-  }
-
   /** Returns the name of a record kind or field for operators, if it has one. */
-  static Optional<String> feature(FieldDescriptor field) {
+  private static Optional<String> feature(FieldDescriptor field) {
     return Optional.of(field.getOptions().getExtension(Format.feature))
         .filter(text -> !text.isEmpty());
   }

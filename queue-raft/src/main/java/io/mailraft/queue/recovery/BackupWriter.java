@@ -183,8 +183,7 @@ public final class BackupWriter {
                 .setYaml(document.yaml())
                 .setAuthor(document.author())
                 .setComment(comment)
-                .putAllReroutes(document.reroutes())
-                .setExclusivePools(document.exclusivePools()))
+                .putAllReroutes(document.reroutes()))
         .build();
   }
 }

@@ -252,7 +252,7 @@ public final class DeliverySelection {
   }
 
   private boolean matches(MessageId id, StoredMessage message) {
-    long accepted = acceptedMillis(message);
+    long accepted = message.getStampMillis();
     return includes(messages, id)
         && accepted >= fromMillis
         && accepted <= toMillis
@@ -295,14 +295,6 @@ public final class DeliverySelection {
   public static String host(StoredDelivery delivery) {
     // The stored text is the name and the address in brackets.
     return Splitter.on(' ').limit(2).splitToList(delivery.getHost()).getFirst();
-  }
-
-  /** Returns the time at which a message was accepted, Unix milliseconds. */
-  public static long acceptedMillis(StoredMessage message) {
-    // Earlier versions wrote rows without a timestamp.
-    return message.getStampMillis() > 0
-        ? message.getStampMillis()
-        : message.getEnvelope().getAcceptedMillis();
   }
 
   /** Returns the state of a delivery. */

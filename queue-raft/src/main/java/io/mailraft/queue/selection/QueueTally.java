@@ -145,7 +145,7 @@ public final class QueueTally {
   void add(Row row) {
     StoredDelivery delivery = row.delivery();
     State state = DeliverySelection.state(row);
-    long accepted = DeliverySelection.acceptedMillis(row.message());
+    long accepted = row.message().getStampMillis();
     int age = age(nowMillis - accepted);
     String zone = delivery.getZone();
     for (By by : By.values()) {

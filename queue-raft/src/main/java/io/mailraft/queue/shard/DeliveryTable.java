@@ -295,7 +295,7 @@ final class DeliveryTable {
             .setCategoryValue(outcome.getCategoryValue())
             // The next zone has sources of its own.
             .setSource(moves ? "" : outcome.getSource())
-            .setHost(at.level() >= 1 ? outcome.getHost() : "")
+            .setHost(outcome.getHost())
             .setEvents(
                 addEvent(
                     delivery,
@@ -474,14 +474,14 @@ final class DeliveryTable {
     }
     removeWaiting(delivery, row.get(), batch);
     StoredEvent.Builder event = StoredEvent.newBuilder().setReply(reason);
-    StoredDelivery.Builder held =
+    StoredDelivery after =
         row.get().toBuilder()
             .setState(DeliveryState.HELD)
             .setHeldMillis(at.stampMillis())
+            .setHeldReason(reason)
             .clearNextMillis()
-            .setEvents(addEvent(delivery, row.get(), EventKind.EVENT_HELD, event, batch));
-    StoredDelivery after =
-        (at.level() >= 1 ? held.setHeldReason(reason) : held.setReply(reason)).build();
+            .setEvents(addEvent(delivery, row.get(), EventKind.EVENT_HELD, event, batch))
+            .build();
     batch.put(ShardKeys.DELIVERY, ShardKeys.delivery(delivery), after.toByteArray());
     counters.add(lane(after), State.HELD, 1);
     trackAge(delivery, after, -1);
@@ -635,11 +635,8 @@ final class DeliveryTable {
             .clearHeldReason()
             .setReply(event.getReply())
             .setCategoryValue(event.getCategoryValue())
-            .setSource(
-                at.level() >= 1 && !event.getSource().isEmpty()
-                    ? event.getSource()
-                    : before.getSource())
-            .setHost(at.level() >= 1 ? lastHost(before, end, event) : "")
+            .setSource(event.getSource().isEmpty() ? before.getSource() : event.getSource())
+            .setHost(lastHost(before, end, event))
             .setEvents(timelines.add(delivery, before.getEvents(), event, true, batch))
             .build();
     byte[] row = after.toByteArray();

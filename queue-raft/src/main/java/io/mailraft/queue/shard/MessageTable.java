@@ -330,12 +330,7 @@ final class MessageTable {
    * the time at which it was to be sent, whichever is later.
    */
   static long startMillis(StoredMessage message) {
-    // Earlier versions wrote rows without a timestamp.
-    long storedMillis =
-        message.getStampMillis() > 0
-            ? message.getStampMillis()
-            : message.getEnvelope().getAcceptedMillis();
-    return Math.max(storedMillis, message.getEnvelope().getSendAtMillis());
+    return Math.max(message.getStampMillis(), message.getEnvelope().getSendAtMillis());
   }
 
   private static Optional<StoredUpload> upload(MessageId id, ReadView view) {

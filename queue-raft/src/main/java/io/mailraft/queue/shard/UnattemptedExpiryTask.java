@@ -142,7 +142,6 @@ final class UnattemptedExpiryTask {
             .addAllSuspendedZones(suspended.stream().sorted().toList())
             .build();
     if (!proposer.commit(Record.newBuilder().setExpiryCheck(check))) {
-      // For example, the cluster still contains nodes of an older version.
       return;
     }
     ExpiredDeliverySearch search =

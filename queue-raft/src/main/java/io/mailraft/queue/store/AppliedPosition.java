@@ -17,8 +17,7 @@ public record AppliedPosition(long term, long index, long stampMillis, FormatLev
   /** Position before the first entry. */
   public static final AppliedPosition START = new AppliedPosition(0, -1, 0);
 
-  private static final int BYTES = 3 * Long.BYTES;
-  private static final int FORMAT_BYTES_MIN = Integer.BYTES + Long.BYTES;
+  private static final int BYTES_MIN = 4 * Long.BYTES + Integer.BYTES;
 
   /** Creates a position at format level 0. */
   public AppliedPosition(long term, long index, long stampMillis) {
@@ -36,35 +35,24 @@ public record AppliedPosition(long term, long index, long stampMillis, FormatLev
    * @throws IllegalArgumentException if the length is invalid
    */
   static AppliedPosition of(byte[] value) {
-    if (value.length != BYTES && value.length < BYTES + FORMAT_BYTES_MIN) {
+    if (value.length < BYTES_MIN) {
       throw new IllegalArgumentException(
           "an applied position with the invalid length of " + value.length + " bytes");
     }
     ByteBuffer bytes = ByteBuffer.wrap(value);
-    long term = bytes.getLong();
-    long index = bytes.getLong();
-    long stampMillis = bytes.getLong();
-    return bytes.hasRemaining()
-        ? new AppliedPosition(
-            term,
-            index,
-            stampMillis,
-            new FormatLevel(bytes.getInt(), bytes.getLong(), UTF_8.decode(bytes).toString()))
-        : new AppliedPosition(term, index, stampMillis);
+    return new AppliedPosition(
+        bytes.getLong(),
+        bytes.getLong(),
+        bytes.getLong(),
+        new FormatLevel(bytes.getInt(), bytes.getLong(), UTF_8.decode(bytes).toString()));
   }
 
-  /**
-   * Returns the form in the database. At level 0 it is that of the releases before format levels,
-   * which do not open a database with a longer one.
-   */
+  /** Returns the form in the database. */
   byte[] toBytes() {
     byte[] version = format.version().getBytes(UTF_8);
-    int formatBytes = format.number() == 0 ? 0 : FORMAT_BYTES_MIN + version.length;
-    ByteBuffer bytes = ByteBuffer.allocate(BYTES + formatBytes);
+    ByteBuffer bytes = ByteBuffer.allocate(BYTES_MIN + version.length);
     bytes.putLong(term).putLong(index).putLong(stampMillis);
-    if (formatBytes > 0) {
-      bytes.putInt(format.number()).putLong(format.index()).put(version);
-    }
+    bytes.putInt(format.number()).putLong(format.index()).put(version);
     return bytes.array();
   }
 }

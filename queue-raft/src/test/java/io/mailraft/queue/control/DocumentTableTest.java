@@ -113,7 +113,7 @@ class DocumentTableTest {
     apply(set(1, "b").setAuthor("bob"));
     ClusterDocument first =
         new ClusterDocument(
-            1, "a: \u00fc", "ann", 11_000, "first", Map.of("b", "c", "old", "bulk"), false);
+            1, "a: \u00fc", "ann", 11_000, "first", Map.of("b", "c", "old", "bulk"));
     ClusterDocument second = new ClusterDocument(2, "b", "bob", 12_000);
     assertThat(current()).isEqualTo(second);
     assertThat(version(1)).contains(first);
@@ -162,7 +162,7 @@ class DocumentTableTest {
   }
 
   @Test
-  void a_record_of_an_older_build_keeps_no_history_as_it_never_did() {
+  void a_record_without_a_number_of_versions_keeps_only_its_own() {
     apply(set(0, "1").setKeep(0));
     apply(set(1, "2").setKeep(0));
     assertThat(versions()).containsExactly(2L);

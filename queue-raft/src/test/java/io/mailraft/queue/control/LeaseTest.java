@@ -13,7 +13,6 @@ import io.mailraft.api.log.SetDocument;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.MemoryStore;
 import org.junit.jupiter.api.Test;
 
@@ -27,12 +26,7 @@ class LeaseTest {
   }
 
   private ApplyResult apply(Record.Builder record) {
-    return apply(record, 0);
-  }
-
-  private ApplyResult apply(Record.Builder record, int level) {
-    AppliedPosition at =
-        new AppliedPosition(1, ++index, index, new FormatLevel(level, index, "9.1"));
+    AppliedPosition at = new AppliedPosition(1, ++index, index);
     Batch batch = store.begin();
     ApplyResult result =
         stateMachine.apply(Entry.newBuilder().addRecords(record).build(), at, batch).getFirst();
@@ -111,26 +105,10 @@ class LeaseTest {
                     JoinNode.newBuilder()
                         .setName("a")
                         .setIncarnation(1)
-                        .setAddresses(
-                            NodeAddresses.newBuilder().addSources("192.0.2.1").setLevel(1))),
-            1);
+                        .setAddresses(NodeAddresses.newBuilder().addSources("192.0.2.1"))));
     assertThat(((ApplyResult.Accepted) result).value()).isEqualTo(epoch);
     assertThat(node("a").epoch()).isEqualTo(epoch);
     assertThat(node("a").addresses().getSourcesList()).containsExactly("192.0.2.1");
-  }
-
-  @Test
-  void nodes_of_format_level_0_expect_a_new_epoch_with_other_addresses() {
-    long epoch = join("a", 1);
-    ApplyResult result =
-        apply(
-            Record.newBuilder()
-                .setJoinNode(
-                    JoinNode.newBuilder()
-                        .setName("a")
-                        .setIncarnation(1)
-                        .setAddresses(NodeAddresses.newBuilder().addSources("192.0.2.1"))));
-    assertThat(((ApplyResult.Accepted) result).value()).isGreaterThan(epoch);
   }
 
   @Test

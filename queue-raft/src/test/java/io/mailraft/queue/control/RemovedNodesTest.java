@@ -15,7 +15,6 @@ import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.MemoryStore;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -36,7 +35,7 @@ final class RemovedNodesTest {
   }
 
   private ApplyResult apply(Record.Builder record) {
-    AppliedPosition at = new AppliedPosition(1, ++index, millis, new FormatLevel(0, index, "9.1"));
+    AppliedPosition at = new AppliedPosition(1, ++index, millis);
     Batch batch = store.begin();
     ApplyResult result =
         stateMachine.apply(Entry.newBuilder().addRecords(record).build(), at, batch).getFirst();

@@ -281,12 +281,8 @@ final class ShareHandoverTest {
             "n1", node(1, 5, "192.0.2.1"),
             "n2", node(2, 6, "192.0.2.1", "192.0.2.2"),
             "n3", node(3, 7));
-    ClusterDocument shared = new ClusterDocument(1, "", "", 0);
-    ClusterDocument exclusive = new ClusterDocument(2, "", "", 0, "", Map.of(), true);
-    Assignments before = Assignments.of(new ClusterState(1, nodes, shared), settings);
-    assertThat(before.zones().get("default")).hasSize(3);
-    assertThat(before.excludedAddresses()).isEmpty();
-    Assignments after = Assignments.of(new ClusterState(2, nodes, exclusive), settings);
+    Assignments after =
+        Assignments.of(new ClusterState(2, nodes, new ClusterDocument(2, "", "", 0)), settings);
     assertThat(after.zones().get("default"))
         .extracting(Assignments.Share::node)
         .containsExactly("n2", "n3");
@@ -308,7 +304,7 @@ final class ShareHandoverTest {
       ClusterDocumentSettings settings, String zone, SuspendedTargets suspended) {
     Map<String, NodeRecord> nodes =
         Map.of("n1", node(1, 5, "192.0.2.1"), "n2", node(2, 6, "192.0.2.2"));
-    ClusterDocument document = new ClusterDocument(2, "", "", 0, "", Map.of(), true);
+    ClusterDocument document = new ClusterDocument(2, "", "", 0);
     return Assignments.of(new ClusterState(1, nodes, document, Map.of(), suspended, 0), settings)
         .zones()
         .getOrDefault(zone, List.of())

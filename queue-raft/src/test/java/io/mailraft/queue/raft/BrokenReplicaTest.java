@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.RaiseLevel;
 import io.mailraft.api.log.Record;
+import io.mailraft.queue.raft.group.EntryApplier;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.RocksMemory;
@@ -20,6 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -143,20 +148,34 @@ class BrokenReplicaTest {
   }
 
   @Test
-  void i8_the_format_level_rises_with_its_entry_and_survives_a_restart() throws Exception {
-    try (TestCluster cluster = TestCluster.of(directory, 1).startAll()) {
-      cluster.propose(TestCluster.token(1));
-      assertThat(cluster.group("n1").applied().level()).isZero();
-      ApplyResult raised = cluster.propose(raise(Formats.LEVEL));
-      FormatLevel level = new FormatLevel(Formats.LEVEL, raised.index(), "9.1");
-      assertThat(cluster.group("n1").applied().format()).isEqualTo(level);
-      cluster.propose(raise(Formats.LEVEL));
-      assertThat(cluster.group("n1").applied().format()).isEqualTo(level);
-      cluster.stop("n1");
-      cluster.start("n1");
-      TestCluster.await("the state", () -> cluster.stateMachine("n1").count() == 3);
-      assertThat(cluster.group("n1").applied().format()).isEqualTo(level);
+  void i8_the_format_level_rises_after_its_entry_and_survives_a_restart() {
+    GroupSpec spec = new GroupSpec("ledger", new LedgerStateMachine());
+    FormatLevel raised = new FormatLevel(1, 5, "9.1");
+    try (RocksMemory memory = new RocksMemory(8 << 20)) {
+      try (RocksStore store = RocksStore.open(directory, spec.replicatedState().tables(), memory)) {
+        EntryApplier applier = new EntryApplier(spec, 1);
+        applier.load(store, directory);
+        assertThat(applier.write(logged(5, raise(1)), store).at().level()).isZero();
+        assertThat(applier.write(logged(6, raise(1)), store).at().format()).isEqualTo(raised);
+        assertThat(store.applied().format()).isEqualTo(raised);
+      }
+      try (RocksStore store = RocksStore.open(directory, spec.replicatedState().tables(), memory)) {
+        EntryApplier applier = new EntryApplier(spec, 1);
+        applier.load(store, directory);
+        assertThat(applier.write(logged(7, raise(1)), store).at().format()).isEqualTo(raised);
+      }
     }
+  }
+
+  private static LogEntryProto logged(long index, Record record) {
+    byte[] entry = Entry.newBuilder().addRecords(record).build().toByteArray();
+    return LogEntryProto.newBuilder()
+        .setTerm(1)
+        .setIndex(index)
+        .setStateMachineLogEntry(
+            StateMachineLogEntryProto.newBuilder()
+                .setLogData(UnsafeByteOperations.unsafeWrap(entry)))
+        .build();
   }
 
   @Test

@@ -411,8 +411,7 @@ class ExpiryTaskTest {
   }
 
   @Test
-  void nothing_expires_while_the_checks_are_refused_because_of_an_older_node()
-      throws InterruptedException {
+  void nothing_expires_while_the_checks_are_refused() throws InterruptedException {
     DeliveryId delivery = store();
     task =
         new UnattemptedExpiryTask(

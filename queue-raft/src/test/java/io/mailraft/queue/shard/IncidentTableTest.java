@@ -1,7 +1,6 @@
 package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
@@ -19,15 +18,12 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.Formats;
-import io.mailraft.queue.raft.NewerFormatException;
 import io.mailraft.queue.shard.claim.ClaimOwner;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.MemoryStore;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -60,7 +56,7 @@ class IncidentTableTest {
   }
 
   private void apply(Record.Builder record) {
-    AppliedPosition at = new AppliedPosition(1, ++index, NOW_MILLIS, new FormatLevel(1, 0, ""));
+    AppliedPosition at = new AppliedPosition(1, ++index, NOW_MILLIS);
     Batch batch = store.begin();
     stateMachine.apply(Entry.newBuilder().addRecords(record).build(), at, batch);
     store.commit(batch, at);
@@ -193,12 +189,5 @@ class IncidentTableTest {
 
     assertThat(count()).isZero();
     assertThat(held()).isEmpty();
-  }
-
-  /** After a crash, a replica has level 0 until it has applied its log again. */
-  @Test
-  void i13_a_report_waits_for_its_format_level_instead_of_losing_the_incident() {
-    assertThatThrownBy(() -> Formats.reduce(incident(1, 0).build(), 0))
-        .isInstanceOf(NewerFormatException.class);
   }
 }

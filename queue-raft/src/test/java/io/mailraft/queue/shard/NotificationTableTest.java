@@ -32,7 +32,6 @@ import io.mailraft.queue.shard.row.OpenNotification;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.MemoryStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +66,7 @@ class NotificationTableTest {
   }
 
   private ApplyResult apply(Record.Builder... records) {
-    AppliedPosition at = new AppliedPosition(1, ++index, nowMillis, new FormatLevel(1, 0, ""));
+    AppliedPosition at = new AppliedPosition(1, ++index, nowMillis);
     Batch batch = store.begin();
     Entry.Builder entry = Entry.newBuilder();
     for (Record.Builder record : records) {

@@ -149,8 +149,7 @@ class ShardLeaderTest {
         new ClusterState(
             2,
             before.nodes(),
-            new ClusterDocument(
-                2, "", "", 0, "", Map.of("default", "bulk", "none", "bulk"), false)));
+            new ClusterDocument(2, "", "", 0, "", Map.of("default", "bulk", "none", "bulk"))));
     Lane to = new Lane("bulk", "example.com");
     await(() -> stateMachine.counters().lane(to, group.view()).queued() == 2);
     assertThat(claimed()).isEqualTo(1);

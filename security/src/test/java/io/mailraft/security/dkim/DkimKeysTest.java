@@ -117,7 +117,7 @@ class DkimKeysTest {
   private static Selection select(DkimKeySelector by, String from, List<String> ids)
       throws IOException {
     return by.select(
-        claim(FromDomain.of(from.strip()).orElse("sender.example"), ids, BodyProperties.UNKNOWN));
+        claim(FromDomain.of(from.strip()).orElse("sender.example"), ids, BodyProperties.EMPTY));
   }
 
   private static Claim claim(String domain, List<String> ids, BodyProperties body) {

@@ -182,7 +182,9 @@ class JoinTokensTest {
     Admission admission = admission();
     JoinRequest request = request();
     assertNotAdmitted(
-        admission, request.toBuilder().setLevel(0).build(), "version 0.0.9, which cannot read");
+        admission,
+        request.toBuilder().setLevel(request.getLevel() - 1).build(),
+        "version 0.0.9, which cannot read");
     assertNotAdmitted(
         admission,
         request.toBuilder().setClockMillis(now.toEpochMilli() + 61_000).build(),

@@ -264,7 +264,7 @@ class EventStreamTest {
       assertThat(pages).isBetween(3, 4);
       assertThat(get(node, "/v1/messages?state=bounced" + BY_SENDER).body())
           .contains("\"messages\":[]");
-      assertThat(get(node, "/v1/messages?from=2100-01-01T00:00:00Z").body())
+      assertThat(get(node, "/v1/messages?after=2100-01-01T00:00:00Z").body())
           .contains("\"messages\":[]");
 
       assertProblem(get(node, "/v1/messages/000000000000000000"), 404, "NotFound");

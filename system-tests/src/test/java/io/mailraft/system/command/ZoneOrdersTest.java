@@ -85,7 +85,7 @@ class ZoneOrdersTest {
         run.command(one, "suspend", "--zone", "bulk", "--reason", "complaints", "--author", "ann");
     assertThat(suspended.status()).as(suspended.text()).isZero();
     assertThat(suspended.text()).startsWith("Zone bulk suspended by ann since ");
-    CommandResult again = run.command(two, "zone", "suspend", "bulk", "--reason", "same");
+    CommandResult again = run.command(two, "suspend", "--zone", "bulk", "--reason", "same");
     assertThat(again.status()).isZero();
     assertThat(again.text())
         .startsWith("Zone bulk was already suspended by ann since ")
@@ -113,7 +113,7 @@ class ZoneOrdersTest {
     String id = run.lastId;
     Await.until(
         ClusterRun.TIMEOUT, "deferred", () -> run.why(id).contains("retry time: next attempt"));
-    run.command(two, "zone", "suspend", "stuck", "--reason", "their server", "--author", "bob");
+    run.command(two, "suspend", "--zone", "stuck", "--reason", "their server", "--author", "bob");
     stuck.script(SinkScript.OBEDIENT);
     Await.until(
         ClusterRun.TIMEOUT,
@@ -144,13 +144,13 @@ class ZoneOrdersTest {
     assertThat(metric(one, "mailraft_zones_suspended_deliveries")).isEqualTo(5);
     assertThat(metric(one, "mailraft_zones_unserved")).isZero();
 
-    CommandResult resumed = run.command(one, "zone", "resume", "stuck", "--reason", "mended");
+    CommandResult resumed = run.command(one, "resume", "--zone", "stuck", "--reason", "mended");
     assertThat(resumed.status()).as(resumed.text()).isZero();
     assertThat(resumed.text()).startsWith("Zone stuck resumed; it was suspended by bob");
     Await.until(ClusterRun.TIMEOUT, "all arrived", () -> stuck.arrived("waits.example") == 5);
-    assertThat(run.command(one, "zone", "resume", "stuck", "--reason", "again").text())
+    assertThat(run.command(one, "resume", "--zone", "stuck", "--reason", "again").text())
         .isEqualTo("Zone stuck was not suspended\n");
-    CommandResult unknown = run.command(one, "zone", "suspend", "nowhere", "--reason", "test");
+    CommandResult unknown = run.command(one, "suspend", "--zone", "nowhere", "--reason", "test");
     assertThat(unknown.status()).isEqualTo(1);
     assertThat(unknown.text())
         .startsWith("unknown zone 'nowhere'; the cluster has the zones bulk, ");
@@ -210,10 +210,10 @@ class ZoneOrdersTest {
       assertThat(run.command("message", "cancel", id, "2", "--reason", "unwanted").text())
           .containsPattern("2 +r1@defers.example +changed +cancelled")
           .endsWith("1 of 1 deliveries of " + id + " changed\n");
-      assertThat(run.command("message", "resume", id, "2", "--reason", "no more").text())
+      assertThat(run.command("message", "release", id, "2", "--reason", "no more").text())
           .contains("unchanged: the delivery has ended");
       CommandResult json =
-          run.command("message", "send-now", id, "3", "--reason", "go", "--output", "json");
+          run.command("message", "retry", id, "3", "--reason", "go", "--output", "json");
       assertThat(json.status()).as(json.text()).isZero();
       assertThat(json.text()).contains("\"result\": \"obeyed\"");
       gate.countDown();

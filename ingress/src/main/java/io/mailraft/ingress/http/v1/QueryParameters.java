@@ -31,25 +31,13 @@ public final class QueryParameters {
    * @throws InputException if the request has another parameter, or one of them twice
    */
   public static QueryParameters of(HttpCall exchange, String... names) throws InputException {
-    return of(exchange, List.of(names), List.of());
-  }
-
-  /**
-   * Returns the parameters of a request.
-   *
-   * @param names parameters of the call
-   * @param olderNames names of earlier releases, which are accepted but not recommended
-   * @throws InputException if the request has another parameter, or one of them twice
-   */
-  public static QueryParameters of(HttpCall exchange, List<String> names, List<String> olderNames)
-      throws InputException {
     for (String name : exchange.queryNames()) {
-      if (!names.contains(name) && !olderNames.contains(name)) {
+      if (!List.of(names).contains(name)) {
         throw new InputException(
             Fault.INVALID_PARAMETER,
             "unknown query parameter "
                 + InputException.quoted(name)
-                + (names.isEmpty()
+                + (names.length == 0
                     ? "; this call has no query parameters"
                     : "; this call has " + String.join(", ", names)));
       }

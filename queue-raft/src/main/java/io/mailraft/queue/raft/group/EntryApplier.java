@@ -31,11 +31,20 @@ public final class EntryApplier {
   private static final Semaphore LARGE_ENTRIES = new Semaphore(LARGE_ENTRIES_MAX, true);
 
   private final GroupSpec spec;
+  private final int supportedLevel;
   private long stampMillis;
   private FormatLevel format = FormatLevel.FIRST;
 
   public EntryApplier(GroupSpec spec) {
+    this(spec, Formats.LEVEL);
+  }
+
+  /**
+   * @param supportedLevel highest format level that the state machine supports
+   */
+  public EntryApplier(GroupSpec spec, int supportedLevel) {
     this.spec = spec;
+    this.supportedLevel = supportedLevel;
   }
 
   /**
@@ -188,11 +197,11 @@ public final class EntryApplier {
   }
 
   /** Fails if the log or database needs a newer version than this one. */
-  private static void checkSupported(String what, int level, String version) {
-    if (level > Formats.LEVEL) {
+  private void checkSupported(String what, int level, String version) {
+    if (level > supportedLevel) {
       throw new ApplyException(
           "%s needs format level %d, but this version supports %d; start version %s or newer"
-              .formatted(what, level, Formats.LEVEL, version));
+              .formatted(what, level, supportedLevel, version));
     }
   }
 

@@ -67,7 +67,7 @@ public final class CurrentMembers implements AutoCloseable {
       return new CurrentMembers(
           file, stored.get().version() > 0 ? stored.get() : first.with(stored.get().placement()));
     }
-    // An earlier version has started with a replica of each shard on each node.
+    // Without the file, the cluster has started with a replica of each shard on each node.
     return new CurrentMembers(
         file, StorageMembership.hasGroups(directory) ? first.everywhere() : first);
   }

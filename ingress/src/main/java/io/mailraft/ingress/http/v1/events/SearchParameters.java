@@ -19,21 +19,9 @@ import java.util.stream.Collectors;
 
 /** Query parameters of a search for messages. */
 final class SearchParameters {
-  private static final List<String> NAMES =
-      List.of(
-          "recipient",
-          "sender",
-          "subject",
-          "tag",
-          "zone",
-          "state",
-          "after",
-          "before",
-          "cursor",
-          "limit");
-
-  /** Names of {@code after} and {@code before} in earlier releases. */
-  private static final List<String> OLDER_NAMES = List.of("from", "to");
+  private static final String[] NAMES = {
+    "recipient", "sender", "subject", "tag", "zone", "state", "after", "before", "cursor", "limit"
+  };
 
   private static final String NULL_SENDER = "<>";
 
@@ -43,7 +31,7 @@ final class SearchParameters {
    * @throws InputException if the request has an unknown parameter
    */
   SearchParameters(HttpCall exchange) throws InputException {
-    this.parameters = QueryParameters.of(exchange, NAMES, OLDER_NAMES);
+    this.parameters = QueryParameters.of(exchange, NAMES);
   }
 
   int limit() throws InputException {
@@ -69,8 +57,8 @@ final class SearchParameters {
         subjectWords(),
         parameters.filter("zone"),
         state(),
-        time("after", "from", 0),
-        time("before", "to", MessageQuery.MILLIS_END));
+        time("after", 0),
+        time("before", MessageQuery.MILLIS_END));
   }
 
   private Optional<String> recipient() throws InputException {
@@ -128,14 +116,8 @@ final class SearchParameters {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  private long time(String name, String olderName, long missing) throws InputException {
-    Optional<String> value = parameters.filter(name);
-    Optional<String> older = parameters.filter(olderName);
-    if (value.isPresent() && older.isPresent()) {
-      throw QueryParameters.invalid(
-          olderName, "is the older name of " + name + "; use one of them");
-    }
-    String text = value.or(() -> older).orElse("");
+  private long time(String name, long missing) throws InputException {
+    String text = parameters.filter(name).orElse("");
     if (text.isEmpty()) {
       return missing;
     }
@@ -143,12 +125,8 @@ final class SearchParameters {
       Instant time = OffsetDateTime.parse(text).toInstant();
       return Math.clamp(time.toEpochMilli(), 0, MessageQuery.MILLIS_END);
     } catch (DateTimeException | ArithmeticException e) {
-      String example = name + "=2026-01-31T10:00:00Z";
-      String problem =
-          text.indexOf('@') >= 0
-              ? "is a time, such as " + example + "; for addresses use recipient and sender"
-              : "must be a time such as " + example;
-      throw QueryParameters.invalid(value.isPresent() ? name : olderName, problem, e);
+      throw QueryParameters.invalid(
+          name, "must be a time such as " + name + "=2026-01-31T10:00:00Z", e);
     }
   }
 }
