@@ -176,9 +176,9 @@ class StateMachineFuzzTest {
   private static List<NotificationRef> openNotifications(ReadView view, int deliveries) {
     List<NotificationRef> open = new ArrayList<>();
     view.scan(
-        ShardKeys.HISTORY,
-        ShardKeys.notificationsFrom(0),
-        ShardKeys.notificationsFrom(-1),
+        ShardKeys.NOTIFICATION,
+        ShardKeys.millis(0),
+        ShardKeys.millis(-1),
         (key, _) ->
             open.add(ShardKeys.notification(key).toBuilder().setDeliveries(deliveries).build()));
     return open;

@@ -125,7 +125,8 @@ public final class ControlStateMachine implements ReplicatedState {
         SlotTable.SLOTS,
         SlotTable.CLOCK,
         QuotaTable.QUOTAS,
-        SuspensionTable.TABLE);
+        SuspensionTable.TABLE,
+        KeyValueTable.TABLE);
   }
 
   /** Returns the suspended zones of a state by name. */

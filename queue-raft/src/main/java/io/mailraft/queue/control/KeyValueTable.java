@@ -11,7 +11,7 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
-import java.io.ByteArrayOutputStream;
+import io.mailraft.queue.store.Table;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,11 +25,12 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Part of the control state machine that stores the entries of the key-value store.
  *
- * <p>The rows are in the table of suspended zones, because older versions cannot open a database
- * with a new table (docs/internals/format-changes.md). Their keys begin with a zero byte, which
- * names of zones do not contain. Values are not kept in memory.
+ * <p>The key of a row is the namespace, a zero byte, and the key of the entry. Values are not kept
+ * in memory.
  */
 public final class KeyValueTable {
+  static final Table TABLE = new Table("key-value", Table.Removal.ANY, false);
+
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
   /** Keys that the current log entry has changed, by namespace. */
@@ -96,10 +97,10 @@ public final class KeyValueTable {
     for (EntryChange change : record.getChangesList()) {
       byte[] key = rowKey(change.getNamespace(), change.getKey());
       if (change.getDelete()) {
-        batch.delete(SuspensionTable.TABLE, key);
+        batch.delete(TABLE, key);
       } else {
         batch.put(
-            SuspensionTable.TABLE,
+            TABLE,
             key,
             StoredEntry.newBuilder()
                 .setValue(change.getValue())
@@ -154,7 +155,7 @@ public final class KeyValueTable {
     int skipped = rowKey(namespace, "").length;
     List<Row> rows = new ArrayList<>();
     view.scan(
-        SuspensionTable.TABLE,
+        TABLE,
         from,
         to,
         (key, value) -> {
@@ -176,18 +177,16 @@ public final class KeyValueTable {
         after
             .map(last -> rowKey(last.getNamespace(), last.getKey()))
             .map(last -> java.util.Arrays.copyOf(last, last.length + 1))
-            .orElse(new byte[] {0});
+            .orElse(new byte[0]);
     List<EntryChange> entries = new ArrayList<>();
     AtomicLong total = new AtomicLong();
     view.scan(
-        SuspensionTable.TABLE,
+        TABLE,
         from,
-        new byte[] {1},
+        new byte[] {(byte) 0xff},
         (key, value) -> {
           List<String> names =
-              Splitter.on('\0')
-                  .limit(2)
-                  .splitToList(new String(key, 1, key.length - 1, StandardCharsets.UTF_8));
+              Splitter.on('\0').limit(2).splitToList(new String(key, StandardCharsets.UTF_8));
           ByteString content = parse(value).getValue();
           entries.add(
               EntryChange.newBuilder()
@@ -205,7 +204,7 @@ public final class KeyValueTable {
   }
 
   private static Optional<StoredEntry> row(ReadView view, String namespace, String key) {
-    return view.get(SuspensionTable.TABLE, rowKey(namespace, key)).map(KeyValueTable::parse);
+    return view.get(TABLE, rowKey(namespace, key)).map(KeyValueTable::parse);
   }
 
   private static Row toRow(String key, StoredEntry row) {
@@ -221,11 +220,6 @@ public final class KeyValueTable {
   }
 
   private static byte[] rowKey(String namespace, String key) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    bytes.write(0);
-    bytes.writeBytes(namespace.getBytes(StandardCharsets.UTF_8));
-    bytes.write(0);
-    bytes.writeBytes(key.getBytes(StandardCharsets.UTF_8));
-    return bytes.toByteArray();
+    return (namespace + '\0' + key).getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * {@link LaneMemory} limits them (I9).
  */
 final class Counters {
-  private static final byte[] END = {(byte) 0xff};
 
   /** States that are counted. */
   enum State {
@@ -47,7 +46,7 @@ final class Counters {
     view.scan(
         ShardKeys.COUNTER,
         ShardKeys.FIRST,
-        END,
+        ShardKeys.end(),
         (key, value) -> {
           try {
             StoredCounter row = StoredCounter.parseFrom(value);

@@ -48,17 +48,17 @@ final class DeadlineTask {
   void run() throws InterruptedException {
     long now = nowMillis.getAsLong();
     long[] first = {now - LATE_MILLIS};
-    byte[][] from = {ShardKeys.deadlinesFrom(Math.max(0, fromMillis))};
+    byte[][] from = {ShardKeys.millis(Math.max(0, fromMillis))};
     List<MessageId> late = new ArrayList<>();
     do {
       late.clear();
       view.scan(
-          ShardKeys.HISTORY,
+          ShardKeys.DEADLINE,
           from[0],
-          ShardKeys.deadlinesFrom(now + 1),
+          ShardKeys.millis(now + 1),
           (key, value) -> {
             late.add(ShardKeys.lastMessage(key));
-            first[0] = Math.min(first[0], ShardKeys.laterCheckStart(key));
+            first[0] = Math.min(first[0], ShardKeys.firstMillis(key));
             from[0] = ShardKeys.after(key);
             return late.size() < BATCH;
           });

@@ -94,7 +94,8 @@ final class DelayCheckTask {
    */
   void run(long latestStartMillis) throws InterruptedException {
     byte[] from =
-        next.or(() -> view.get(ShardKeys.HISTORY, ShardKeys.DELAY_CHECK)).orElse(ShardKeys.FIRST);
+        next.or(() -> view.get(ShardKeys.SHARD_STATE, ShardKeys.DELAY_CURSOR))
+            .orElse(ShardKeys.FIRST);
     // After a longer delay was configured, the end can be before the position.
     byte[] end = ShardKeys.message(new MessageId(Math.max(0, latestStartMillis + 1) << 20, 0));
     List<MessageId> page;
@@ -135,14 +136,14 @@ final class DelayCheckTask {
     do {
       due.clear();
       view.scan(
-          ShardKeys.HISTORY,
-          ShardKeys.laterChecksFrom(0),
-          ShardKeys.laterChecksFrom(Math.max(0, latestStartMillis + 1)),
+          ShardKeys.DELAY_CHECK,
+          ShardKeys.millis(0),
+          ShardKeys.millis(Math.max(0, latestStartMillis + 1)),
           (key, value) -> {
             due.add(
                 LaterCheck.newBuilder()
                     .setId(ShardKeys.lastMessage(key).toByteString())
-                    .setStartMillis(ShardKeys.laterCheckStart(key))
+                    .setStartMillis(ShardKeys.firstMillis(key))
                     .build());
             return due.size() < BATCH;
           });

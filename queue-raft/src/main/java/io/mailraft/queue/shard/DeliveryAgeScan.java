@@ -20,8 +20,6 @@ final class DeliveryAgeScan {
   /** Number of rows in one page, which takes some milliseconds. */
   static final int PAGE_ROWS = 4096;
 
-  private static final byte[] END = {(byte) 0xff};
-
   private final ReadView state;
   private final AgeHistogram counted = new AgeHistogram();
   private volatile boolean cancelled;
@@ -80,7 +78,7 @@ final class DeliveryAgeScan {
         return false;
       }
       page.rows = 0;
-      state.scan(table, from, END, page);
+      state.scan(table, from, ShardKeys.end(), page);
       from = ShardKeys.after(page.last);
     } while (page.rows == PAGE_ROWS);
     return true;

@@ -65,7 +65,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * entry, so that no other claim comes first.
  */
 final class DeliveryTable {
-  private static final byte[] END = {(byte) 0xff};
 
   /**
    * Value of {@code sinceMillis} for a delivery that is to be sent later and does not wait for an
@@ -121,7 +120,7 @@ final class DeliveryTable {
     store.scan(
         ShardKeys.CLAIM,
         ShardKeys.FIRST,
-        END,
+        ShardKeys.end(),
         (key, value) -> {
           try {
             StoredClaim row = StoredClaim.parseFrom(value);
@@ -139,9 +138,9 @@ final class DeliveryTable {
           return true;
         });
     store.scan(
-        ShardKeys.HISTORY,
-        ShardKeys.ORDERS_FIRST,
-        ShardKeys.ORDERS_END,
+        ShardKeys.CLAIM_OPERATION,
+        ShardKeys.FIRST,
+        ShardKeys.end(),
         (key, value) -> {
           loadOrder(ShardKeys.lastDelivery(key), value);
           return true;
@@ -371,7 +370,7 @@ final class DeliveryTable {
       return false;
     }
     OrderDeliveries waiting = order.toBuilder().clearDeliveries().clearAfterClaim().build();
-    batch.put(ShardKeys.HISTORY, ShardKeys.order(delivery), waiting.toByteArray());
+    batch.put(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery), waiting.toByteArray());
     orderedClaims.put(delivery, new OrderedClaim(owner.node(), waiting));
     return true;
   }
@@ -451,17 +450,17 @@ final class DeliveryTable {
   boolean hold(DeliveryId delivery, OrderDeliveries order, AppliedPosition at, Batch batch) {
     boolean held = hold(delivery, order.getReason(), at, batch);
     if (held && order.getPoison()) {
-      batch.put(ShardKeys.HISTORY, ShardKeys.poison(delivery), ShardKeys.NONE);
+      batch.put(ShardKeys.POISON, ShardKeys.delivery(delivery), ShardKeys.NONE);
     }
     return held;
   }
 
   /** Removes the mark of a delivery that is held as poison. Returns false if there is none. */
   private static boolean unmarkPoison(DeliveryId delivery, StoredDelivery row, Batch batch) {
-    byte[] key = ShardKeys.poison(delivery);
-    boolean marked = row.getState() == DeliveryState.HELD && batch.contains(ShardKeys.HISTORY, key);
+    byte[] key = ShardKeys.delivery(delivery);
+    boolean marked = row.getState() == DeliveryState.HELD && batch.contains(ShardKeys.POISON, key);
     if (marked) {
-      batch.delete(ShardKeys.HISTORY, key);
+      batch.delete(ShardKeys.POISON, key);
     }
     return marked;
   }
@@ -727,7 +726,7 @@ final class DeliveryTable {
     }
     batch.delete(ShardKeys.CLAIM, ShardKeys.delivery(delivery));
     if (orderedClaims.remove(delivery) != null) {
-      batch.delete(ShardKeys.HISTORY, ShardKeys.order(delivery));
+      batch.delete(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery));
     }
     counters.add(owner.lane(), State.CLAIMED, -1);
     events.add(new Event.Unclaimed(delivery, owner));

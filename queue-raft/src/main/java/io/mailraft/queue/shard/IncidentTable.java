@@ -124,9 +124,9 @@ public final class IncidentTable {
   static int held(ReadView view) {
     AtomicInteger count = new AtomicInteger();
     view.scan(
-        ShardKeys.HISTORY,
-        ShardKeys.POISON_FIRST,
-        ShardKeys.POISON_END,
+        ShardKeys.POISON,
+        ShardKeys.FIRST,
+        ShardKeys.end(),
         (_, _) -> count.incrementAndGet() < COUNTED_MAX);
     return count.get();
   }

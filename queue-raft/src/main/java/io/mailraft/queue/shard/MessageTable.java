@@ -107,11 +107,11 @@ final class MessageTable {
     batch.put(ShardKeys.MESSAGE, uploadKey, positioned.toByteArray());
     if (!record.getEnvelope().getNotify().isEmpty()
         && stampMillis - id.millis() > DelayCheckTask.UPLOAD_MILLIS_MAX) {
-      batch.put(ShardKeys.HISTORY, ShardKeys.laterCheck(stampMillis, id), ShardKeys.NONE);
+      batch.put(ShardKeys.DELAY_CHECK, ShardKeys.timed(stampMillis, id), ShardKeys.NONE);
     }
     long deliverBy = record.getEnvelope().getDeliverByMillis();
     if (deliverBy > 0) {
-      batch.put(ShardKeys.HISTORY, ShardKeys.deadline(deliverBy, id), ShardKeys.NONE);
+      batch.put(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id), ShardKeys.NONE);
     }
     if (rows.size() > 1) {
       batch.put(ShardKeys.OPEN, uploadKey, ShardKeys.number(rows.size()));
@@ -284,7 +284,7 @@ final class MessageTable {
     batch.delete(ShardKeys.MESSAGE, ShardKeys.message(id));
     long deliverBy = message.getEnvelope().getDeliverByMillis();
     if (deliverBy > 0) {
-      batch.delete(ShardKeys.HISTORY, ShardKeys.deadline(deliverBy, id));
+      batch.delete(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id));
     }
     for (int chunk = 0; chunk < message.getChunks(); chunk++) {
       batch.delete(ShardKeys.BODY, ShardKeys.body(id, chunk));

@@ -90,18 +90,18 @@ final class NotificationTable {
     byte[] key = ShardKeys.notification(id, ref);
     StoredNotification row =
         batch
-            .get(ShardKeys.HISTORY, key)
+            .get(ShardKeys.NOTIFICATION, key)
             .map(bytes -> parse(id, bytes))
             .orElseGet(StoredNotification::getDefaultInstance)
             .toBuilder()
             .addSeqs(delivery.seq())
             .build();
-    batch.put(ShardKeys.HISTORY, key, row.toByteArray());
+    batch.put(ShardKeys.NOTIFICATION, key, row.toByteArray());
     if (row.getSeqsCount() >= DELIVERIES_MAX) {
       makeDue(id, ref, stampMillis, batch);
       all.removeCollecting(index);
     }
-    batch.put(ShardKeys.HISTORY, ShardKeys.notifications(id), all.build().toByteArray());
+    batch.put(ShardKeys.MESSAGE_NOTIFICATIONS, ShardKeys.message(id), all.build().toByteArray());
   }
 
   private static int collecting(StoredNotifications.Builder all, NotificationKind kind) {
@@ -121,11 +121,11 @@ final class NotificationTable {
     byte[] before = ShardKeys.notification(id, ref);
     byte[] row =
         batch
-            .get(ShardKeys.HISTORY, before)
+            .get(ShardKeys.NOTIFICATION, before)
             .orElseThrow(() -> new ApplyException("missing notification about message " + id));
-    batch.delete(ShardKeys.HISTORY, before);
+    batch.delete(ShardKeys.NOTIFICATION, before);
     batch.put(
-        ShardKeys.HISTORY,
+        ShardKeys.NOTIFICATION,
         ShardKeys.notification(id, ref.toBuilder().setDueMillis(stampMillis).build()),
         row);
   }
@@ -141,8 +141,8 @@ final class NotificationTable {
     }
     all.getCollectingList().forEach(ref -> makeDue(id, ref, stampMillis, batch));
     batch.put(
-        ShardKeys.HISTORY,
-        ShardKeys.notifications(id),
+        ShardKeys.MESSAGE_NOTIFICATIONS,
+        ShardKeys.message(id),
         all.toBuilder().clearCollecting().setEnded(true).build().toByteArray());
     return true;
   }
@@ -150,7 +150,7 @@ final class NotificationTable {
   /** Returns whether a notification is open and has the given number of deliveries. */
   static boolean isOpen(NotificationRef ref, ReadView view) {
     MessageId id = MessageId.of(ref.getId());
-    return view.get(ShardKeys.HISTORY, ShardKeys.notification(id, ref))
+    return view.get(ShardKeys.NOTIFICATION, ShardKeys.notification(id, ref))
         .filter(row -> parse(id, row).getSeqsCount() == ref.getDeliveries())
         .isPresent();
   }
@@ -161,7 +161,7 @@ final class NotificationTable {
       return Closed.REJECTED;
     }
     MessageId id = MessageId.of(ref.getId());
-    batch.delete(ShardKeys.HISTORY, ShardKeys.notification(id, ref));
+    batch.delete(ShardKeys.NOTIFICATION, ShardKeys.notification(id, ref));
     StoredNotifications.Builder all = find(id, batch).toBuilder();
     int index = collecting(all, ref.getKind());
     if (index >= 0
@@ -169,17 +169,20 @@ final class NotificationTable {
         && all.getCollecting(index).getDueMillis() == ref.getDueMillis()) {
       all.removeCollecting(index);
     }
-    byte[] key = ShardKeys.notifications(id);
+    byte[] key = ShardKeys.message(id);
     if (all.getOpen() > 1) {
-      batch.put(ShardKeys.HISTORY, key, all.setOpen(all.getOpen() - 1).build().toByteArray());
+      batch.put(
+          ShardKeys.MESSAGE_NOTIFICATIONS,
+          key,
+          all.setOpen(all.getOpen() - 1).build().toByteArray());
       return Closed.MESSAGE_OPEN;
     }
-    batch.delete(ShardKeys.HISTORY, key);
+    batch.delete(ShardKeys.MESSAGE_NOTIFICATIONS, key);
     return all.getEnded() ? Closed.MESSAGE_ENDS : Closed.MESSAGE_OPEN;
   }
 
   static StoredNotifications find(MessageId id, ReadView view) {
-    return view.get(ShardKeys.HISTORY, ShardKeys.notifications(id))
+    return view.get(ShardKeys.MESSAGE_NOTIFICATIONS, ShardKeys.message(id))
         .map(
             row -> {
               try {

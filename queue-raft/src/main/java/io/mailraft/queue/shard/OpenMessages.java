@@ -26,7 +26,6 @@ import java.util.Optional;
  * @param view state that does not change between reads
  */
 public record OpenMessages(Shard shard, ReadView view) {
-  private static final byte[] END = {(byte) 0xff};
 
   /** Returns the next messages in the order of their ids. */
   public List<MessageId> list(Optional<MessageId> after, int limit) {
@@ -35,7 +34,7 @@ public record OpenMessages(Shard shard, ReadView view) {
     view.scan(
         ShardKeys.MESSAGE,
         from,
-        END,
+        ShardKeys.end(),
         (key, value) -> {
           ids.add(ShardKeys.lastMessage(key));
           return ids.size() < limit;

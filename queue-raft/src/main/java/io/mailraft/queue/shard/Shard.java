@@ -434,9 +434,9 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     group()
         .view()
         .scan(
-            ShardKeys.HISTORY,
-            ShardKeys.notificationsFrom(fromMillis),
-            ShardKeys.notificationsFrom(nowMillis + 1),
+            ShardKeys.NOTIFICATION,
+            ShardKeys.millis(fromMillis),
+            ShardKeys.millis(nowMillis + 1),
             (key, value) -> {
               NotificationRef ref = ShardKeys.notification(key);
               if (!skip.test(ref)) {

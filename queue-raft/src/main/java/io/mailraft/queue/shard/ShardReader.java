@@ -32,7 +32,6 @@ import java.util.function.Predicate;
  * twice or not at all.
  */
 public final class ShardReader {
-  private static final byte[] END = {(byte) 0xff};
 
   /**
    * Maximum number of rows in one scan. While a scan runs, a replica that closes a frozen state or
@@ -115,7 +114,12 @@ public final class ShardReader {
    */
   public Optional<byte[]> claimed(String zone, byte[] from, PageBuilder page) {
     return list(
-        ShardKeys.CLAIM, from, END, value -> claimOf(value).getZone().equals(zone), true, page);
+        ShardKeys.CLAIM,
+        from,
+        ShardKeys.end(),
+        value -> claimOf(value).getZone().equals(zone),
+        true,
+        page);
   }
 
   /**
@@ -145,7 +149,8 @@ public final class ShardReader {
    */
   public Optional<byte[]> deferred(String zone, byte[] from, PageBuilder page) {
     byte[] prefix = zonePrefix(zone, (byte) 0);
-    return list(ShardKeys.DUE, from, END, value -> startsWith(value, prefix), false, page);
+    return list(
+        ShardKeys.DUE, from, ShardKeys.end(), value -> startsWith(value, prefix), false, page);
   }
 
   /**
@@ -263,7 +268,7 @@ public final class ShardReader {
       view.scan(
           ShardKeys.COUNTER,
           next[0],
-          END,
+          ShardKeys.end(),
           (key, value) -> {
             visitor.accept(ShardKeys.lane(key), countsOf(value));
             next[0] = ShardKeys.after(key);

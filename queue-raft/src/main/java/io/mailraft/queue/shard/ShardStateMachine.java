@@ -468,18 +468,18 @@ final class ShardStateMachine implements ReplicatedState {
         delayed++;
       }
     }
-    record.getCheckedList().forEach(done -> batch.delete(ShardKeys.HISTORY, key(done)));
+    record.getCheckedList().forEach(done -> batch.delete(ShardKeys.DELAY_CHECK, key(done)));
     for (LaterCheck later : record.getLaterList()) {
-      batch.put(ShardKeys.HISTORY, key(later), ShardKeys.NONE);
+      batch.put(ShardKeys.DELAY_CHECK, key(later), ShardKeys.NONE);
     }
     if (!record.getNextId().isEmpty()) {
-      batch.put(ShardKeys.HISTORY, ShardKeys.DELAY_CHECK, record.getNextId().toByteArray());
+      batch.put(ShardKeys.SHARD_STATE, ShardKeys.DELAY_CURSOR, record.getNextId().toByteArray());
     }
     return delayed;
   }
 
   private static byte[] key(LaterCheck check) {
-    return ShardKeys.laterCheck(check.getStartMillis(), MessageId.of(check.getId()));
+    return ShardKeys.timed(check.getStartMillis(), MessageId.of(check.getId()));
   }
 
   private ApplyResult claim(ClaimDeliveries record, AppliedPosition at, Batch batch) {

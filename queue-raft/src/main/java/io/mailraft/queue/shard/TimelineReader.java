@@ -306,7 +306,7 @@ public final class TimelineReader {
 
   /** Returns the position before the first event that the stream still contains. */
   private Position streamStart() {
-    return view.get(ShardKeys.HISTORY, ShardKeys.FIRST_ROW)
+    return view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
         .map(row -> new Position(TimelineTable.parseHistory(row).getFeedStart(), -1))
         .orElse(Position.START);
   }

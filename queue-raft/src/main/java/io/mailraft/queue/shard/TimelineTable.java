@@ -64,7 +64,7 @@ final class TimelineTable {
     changed = false;
     lastDropped = Optional.empty();
     StoredHistory row =
-        view.get(ShardKeys.HISTORY, ShardKeys.FIRST_ROW)
+        view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
             .map(TimelineTable::parseHistory)
             .orElseGet(StoredHistory::getDefaultInstance);
     bytes = row.getBytes();
@@ -93,8 +93,8 @@ final class TimelineTable {
     if (changed) {
       changed = false;
       batch.put(
-          ShardKeys.HISTORY,
-          ShardKeys.FIRST_ROW,
+          ShardKeys.SHARD_STATE,
+          ShardKeys.HISTORY_TOTALS,
           StoredHistory.newBuilder().setBytes(bytes).setFeedStart(feedStart).build().toByteArray());
     }
   }
@@ -246,7 +246,7 @@ final class TimelineTable {
     byte[] key = ShardKeys.message(id);
     byte[] row = EndedRow.of(message, stampMillis).toByteArray();
     batch.put(ShardKeys.ENDED, key, row);
-    byte[] expiry = ShardKeys.expiry(stampMillis, id);
+    byte[] expiry = ShardKeys.timed(stampMillis, id);
     byte[] recipients = ShardKeys.number(message.getRecipients());
     batch.put(ShardKeys.EXPIRY, expiry, recipients);
     count((long) key.length + row.length + expiry.length + recipients.length);
@@ -361,7 +361,7 @@ final class TimelineTable {
           ShardKeys.ENDED,
           key,
           StoredMessage.newBuilder().setEndedMillis(ended).build().toByteArray());
-      batch.put(ShardKeys.BARE, ShardKeys.expiry(ended, id), ShardKeys.NONE);
+      batch.put(ShardKeys.BARE, ShardKeys.timed(ended, id), ShardKeys.NONE);
     }
   }
 

@@ -127,9 +127,9 @@ class NotificationTableTest {
   private List<OpenNotification> due() {
     List<OpenNotification> due = new ArrayList<>();
     store.scan(
-        ShardKeys.HISTORY,
-        ShardKeys.notificationsFrom(0),
-        ShardKeys.notificationsFrom(nowMillis + 1),
+        ShardKeys.NOTIFICATION,
+        ShardKeys.millis(0),
+        ShardKeys.millis(nowMillis + 1),
         (key, value) -> {
           NotificationRef ref = ShardKeys.notification(key);
           List<Integer> seqs =

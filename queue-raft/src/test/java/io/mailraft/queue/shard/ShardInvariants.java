@@ -43,9 +43,9 @@ final class ShardInvariants {
   private static void ordersWaitForClaimsOnly(ReadView view, ShardStateMachine stateMachine) {
     Set<DeliveryId> ordered = new HashSet<>();
     view.scan(
-        ShardKeys.HISTORY,
-        ShardKeys.ORDERS_FIRST,
-        ShardKeys.ORDERS_END,
+        ShardKeys.CLAIM_OPERATION,
+        ShardKeys.FIRST,
+        ShardKeys.end(),
         (key, value) -> ordered.add(ShardKeys.lastDelivery(key)));
     assertThat(stateMachine.orderedClaims().keySet()).isEqualTo(ordered);
     assertThat(stateMachine.claims().keySet()).as("claims with an order").containsAll(ordered);
@@ -150,9 +150,9 @@ final class ShardInvariants {
     Map<MessageId, Integer> open = new HashMap<>();
     Set<String> deliveries = new HashSet<>();
     view.scan(
-        ShardKeys.HISTORY,
-        ShardKeys.notificationsFrom(0),
-        ShardKeys.notificationsFrom(Long.MAX_VALUE),
+        ShardKeys.NOTIFICATION,
+        ShardKeys.millis(0),
+        ShardKeys.millis(Long.MAX_VALUE),
         (key, value) -> {
           NotificationRef ref = ShardKeys.notification(key);
           MessageId id = MessageId.of(ref.getId());

@@ -67,7 +67,7 @@ final class TimelineInvariants {
         (key, value) -> {
           MessageId id = ShardKeys.lastMessage(key);
           StoredMessage ended = EndedRow.parse(id, value);
-          byte[] byEnd = ShardKeys.expiry(ended.getEndedMillis(), id);
+          byte[] byEnd = ShardKeys.timed(ended.getEndedMillis(), id);
           assertThat(view.get(ShardKeys.EXPIRY, byEnd).isPresent())
               .as("%s has a timeline", id)
               .isEqualTo(!EndedRow.isBare(ended));
@@ -239,7 +239,7 @@ final class TimelineInvariants {
   }
 
   private static StoredHistory history(ReadView view) {
-    return view.get(ShardKeys.HISTORY, ShardKeys.FIRST_ROW)
+    return view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
         .map(TimelineTable::parseHistory)
         .orElseGet(StoredHistory::getDefaultInstance);
   }

@@ -22,7 +22,7 @@ public final class ExpiryClock {
 
   public void load(ReadView view) {
     row =
-        view.get(ShardKeys.HISTORY, ShardKeys.EXPIRY_CLOCK)
+        view.get(ShardKeys.SHARD_STATE, ShardKeys.EXPIRY_CLOCK)
             .map(ExpiryClock::parse)
             .orElseGet(StoredExpiryClock::getDefaultInstance);
   }
@@ -49,7 +49,7 @@ public final class ExpiryClock {
         (zone, start) ->
             next.addZones(StoredZoneStart.newBuilder().setZone(zone).setStartMillis(start)));
     row = next.build();
-    batch.put(ShardKeys.HISTORY, ShardKeys.EXPIRY_CLOCK, row.toByteArray());
+    batch.put(ShardKeys.SHARD_STATE, ShardKeys.EXPIRY_CLOCK, row.toByteArray());
   }
 
   /** Returns the log time of the last check in Unix milliseconds; 0 if there was none. */

@@ -36,17 +36,15 @@ import java.util.List;
  * feed      log index                   EventRow           event stream: the events of an entry
  * find      SearchRow                   -                  messages by sender, recipient, tag and
  *                                                          subject
- * history   1                           StoredHistory      totals of the message history
- * history   2                           StoredExpiryClock  start of the waiting time for expiry
- * history   3, id                       StoredNotifications  open notifications of a message
- * history   4, millis, id, kind, seq    StoredNotification   open notification, by the time at
- *                                                          which it is written
- * history   5                           id                 all open messages with lower ids were
- *                                                          checked for delays
- * history   6, millis, id               -                  later checks of single messages
- * history   7, millis, id               -                  messages with a time at which their open
+ * shard-state  name                     see its keys       single rows about the whole shard
+ * notification  millis, id, kind, seq   StoredNotification open notifications, by the time at
+ *                                                          which they are written
+ * message-notifications  id             StoredNotifications  open notifications of a message
+ * delay-check  millis, id               -                  later checks of messages for delays
+ * deadline  millis, id                  -                  messages with a time at which their open
  *                                                          deliveries expire
- * history   9, id, seq                  -                  deliveries that are held as poison
+ * claim-operation  id, seq              OrderDeliveries    operations that apply when a claim ends
+ * poison    id, seq                     -                  deliveries that are held as poison
  * counter   zone 0 domain               StoredCounter      open deliveries by state
  * fence     node number                 StoredFence        lease epochs
  * key       hash                        stem, fingerprint  idempotency keys
@@ -72,7 +70,14 @@ public final class ShardKeys {
   public static final Table EVENT = new Table("event", Removal.ONCE, false);
   public static final Table FEED = Table.queue("feed");
   public static final Table FIND = new Table("find", Removal.ONCE, false);
-  public static final Table HISTORY = new Table("history", Removal.ANY, false);
+  public static final Table SHARD_STATE = new Table("shard-state", Removal.ANY, false);
+  public static final Table NOTIFICATION = new Table("notification", Removal.ANY, false);
+  public static final Table MESSAGE_NOTIFICATIONS =
+      new Table("message-notifications", Removal.ANY, false);
+  public static final Table DELAY_CHECK = new Table("delay-check", Removal.ANY, false);
+  public static final Table DEADLINE = new Table("deadline", Removal.ANY, false);
+  public static final Table CLAIM_OPERATION = new Table("claim-operation", Removal.ANY, false);
+  public static final Table POISON = new Table("poison", Removal.ANY, false);
   public static final Table COUNTER = new Table("counter", Removal.ANY, false);
   public static final Table FENCE = new Table("fence", Removal.ANY, false);
   public static final Table KEY = new Table("key", Removal.ONCE, false);
@@ -80,30 +85,56 @@ public final class ShardKeys {
 
   public static final List<Table> ALL =
       List.of(
-          MESSAGE, BODY, UPLOAD, OPEN, DELIVERY, READY, CLAIM, DUE, ENDED, EXPIRY, BARE, EVENT,
-          FEED, FIND, HISTORY, COUNTER, FENCE, KEY, KEY_AGE);
+          MESSAGE,
+          BODY,
+          UPLOAD,
+          OPEN,
+          DELIVERY,
+          READY,
+          CLAIM,
+          DUE,
+          ENDED,
+          EXPIRY,
+          BARE,
+          EVENT,
+          FEED,
+          FIND,
+          SHARD_STATE,
+          NOTIFICATION,
+          MESSAGE_NOTIFICATIONS,
+          DELAY_CHECK,
+          DEADLINE,
+          CLAIM_OPERATION,
+          POISON,
+          COUNTER,
+          FENCE,
+          KEY,
+          KEY_AGE);
 
   public static final byte[] NONE = new byte[0];
   public static final byte[] FIRST = new byte[0];
-  public static final byte[] FIRST_ROW = {1};
-  static final byte[] EXPIRY_CLOCK = {2};
-  private static final byte NOTIFICATIONS = 3;
-  private static final byte NOTIFICATION = 4;
-  public static final byte[] DELAY_CHECK = {5};
-  private static final byte LATER_CHECK = 6;
-  private static final byte DEADLINE = 7;
-  private static final byte ORDER = 8;
-  public static final byte[] ORDERS_FIRST = {ORDER};
-  public static final byte[] ORDERS_END = {ORDER + 1};
-  private static final byte POISON = 9;
-  public static final byte[] POISON_FIRST = {POISON};
-  public static final byte[] POISON_END = {POISON + 1};
+
+  ;
+
+  /** Key in {@link #SHARD_STATE}: totals of the message history, a {@code StoredHistory}. */
+  public static final byte[] HISTORY_TOTALS = "history".getBytes(StandardCharsets.UTF_8);
+
+  /** Key in {@link #SHARD_STATE}: start of the waiting time, a {@code StoredExpiryClock}. */
+  static final byte[] EXPIRY_CLOCK = "expiry-clock".getBytes(StandardCharsets.UTF_8);
+
+  /** Key in {@link #SHARD_STATE}: id below which all open messages were checked for delays. */
+  public static final byte[] DELAY_CURSOR = "delay-cursor".getBytes(StandardCharsets.UTF_8);
 
   private static final int ID = MessageId.BYTES;
-  private static final int NOTIFICATION_BYTES = 1 + Long.BYTES + ID + 1 + Integer.BYTES;
+  private static final int NOTIFICATION_BYTES = Long.BYTES + ID + 1 + Integer.BYTES;
   private static final int EVENT_BYTES = ID + Long.BYTES + Integer.BYTES;
 
   private ShardKeys() {}
+
+  /** Returns a key after all keys that begin with an id, a time or a name. */
+  public static byte[] end() {
+    return new byte[] {(byte) 0xff};
+  }
 
   public static byte[] message(MessageId id) {
     return putId(ByteBuffer.allocate(ID), id).array();
@@ -229,13 +260,9 @@ public final class ShardKeys {
     return ByteBuffer.allocate(8).putLong(millis).array();
   }
 
-  public static byte[] expiry(long millis, MessageId id) {
+  /** Returns the key of a message in a table that is sorted by a time. */
+  public static byte[] timed(long millis, MessageId id) {
     return putId(ByteBuffer.allocate(8 + ID).putLong(millis), id).array();
-  }
-
-  /** Returns the key of the row with all open notifications of a message. */
-  public static byte[] notifications(MessageId id) {
-    return putId(ByteBuffer.allocate(1 + ID).put(NOTIFICATIONS), id).array();
   }
 
   /**
@@ -244,68 +271,21 @@ public final class ShardKeys {
    * @param id the message, because rows omit it
    */
   public static byte[] notification(MessageId id, NotificationRef ref) {
-    return putId(
-            ByteBuffer.allocate(NOTIFICATION_BYTES).put(NOTIFICATION).putLong(ref.getDueMillis()),
-            id)
+    return putId(ByteBuffer.allocate(NOTIFICATION_BYTES).putLong(ref.getDueMillis()), id)
         .put((byte) ref.getKindValue())
         .putInt(ref.getFirstSeq())
         .array();
   }
 
-  /** Returns the first key of the notifications that are due at a time or later. */
-  public static byte[] notificationsFrom(long dueMillis) {
-    return ByteBuffer.allocate(1 + Long.BYTES).put(NOTIFICATION).putLong(dueMillis).array();
-  }
-
   /** Returns the notification in its key. */
   public static NotificationRef notification(byte[] key) {
-    ByteBuffer row = ByteBuffer.wrap(key, 1, key.length - 1);
+    ByteBuffer row = ByteBuffer.wrap(key);
     return NotificationRef.newBuilder()
         .setDueMillis(row.getLong())
         .setId(new MessageId(row.getLong(), row.get() & 0xff).toByteString())
         .setKindValue(row.get())
         .setFirstSeq(row.getInt())
         .build();
-  }
-
-  /**
-   * Returns the key of a later check for delays.
-   *
-   * @param startMillis time from which the delay counts
-   */
-  public static byte[] laterCheck(long startMillis, MessageId id) {
-    return putId(ByteBuffer.allocate(1 + Long.BYTES + ID).put(LATER_CHECK).putLong(startMillis), id)
-        .array();
-  }
-
-  /** Returns the first key of the later checks with a start time or a later one. */
-  public static byte[] laterChecksFrom(long startMillis) {
-    return ByteBuffer.allocate(1 + Long.BYTES).put(LATER_CHECK).putLong(startMillis).array();
-  }
-
-  /** Returns the start time in a key of a later check. */
-  public static long laterCheckStart(byte[] key) {
-    return ByteBuffer.wrap(key).getLong(1);
-  }
-
-  public static byte[] deadline(long millis, MessageId id) {
-    return putId(ByteBuffer.allocate(1 + Long.BYTES + ID).put(DEADLINE).putLong(millis), id)
-        .array();
-  }
-
-  /** Returns the first key of the deadlines at a time or later. */
-  public static byte[] deadlinesFrom(long millis) {
-    return ByteBuffer.allocate(1 + Long.BYTES).put(DEADLINE).putLong(millis).array();
-  }
-
-  /** Returns the key of the order that applies at the end of a claim. */
-  public static byte[] order(DeliveryId delivery) {
-    return putDelivery(ByteBuffer.allocate(1 + ID + Integer.BYTES).put(ORDER), delivery).array();
-  }
-
-  /** Returns the key that marks a delivery as held because of incidents. */
-  public static byte[] poison(DeliveryId delivery) {
-    return putDelivery(ByteBuffer.allocate(1 + ID + Integer.BYTES).put(POISON), delivery).array();
   }
 
   public static byte[] keyAge(long millis, ByteString hash) {
@@ -355,16 +335,13 @@ public final class ShardKeys {
     return ByteBuffer.wrap(key).getLong();
   }
 
-  /**
-   * Returns the delivery at the end of a key of {@link #READY}, {@link #DUE}, {@link #CLAIM} or
-   * {@link #DELIVERY}, or of an order.
-   */
+  /** Returns the delivery at the end of a key that ends with id and seq. */
   public static DeliveryId lastDelivery(byte[] key) {
     ByteBuffer tail = ByteBuffer.wrap(key, key.length - ID - 4, ID + 4);
     return new DeliveryId(new MessageId(tail.getLong(), tail.get() & 0xff), tail.getInt());
   }
 
-  /** Returns the message at the end of a key of {@link #EXPIRY} or {@link #UPLOAD}. */
+  /** Returns the message at the end of a key that ends with an id. */
   public static MessageId lastMessage(byte[] key) {
     ByteBuffer tail = ByteBuffer.wrap(key, key.length - ID, ID);
     return new MessageId(tail.getLong(), tail.get() & 0xff);
