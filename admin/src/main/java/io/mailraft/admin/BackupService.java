@@ -148,8 +148,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
                   @Override
                   public void add(Record record) throws IOException, InterruptedException {
                     for (EntryChange entry : record.getWriteEntries().getChangesList()) {
-                      SealedEntries.keyOf(entry.getNamespace(), entry.getValue())
-                          .ifPresent(secretsKeys::add);
+                      SealedEntries.keyOf(entry).ifPresent(secretsKeys::add);
                     }
                     encoder.add(BackupRecord.newBuilder().setChange(record).build());
                     if (encoder.size() >= PART_BYTES) {

@@ -20,9 +20,10 @@ import io.mailraft.api.admin.SecretInfo;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.admin.SetSecretResponse;
 import io.mailraft.api.secrets.DkimKeyState;
+import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.security.dkim.DkimKey;
 import io.mailraft.security.dkim.DkimKeys;
 import io.mailraft.security.secrets.SecretStore;
@@ -85,7 +86,7 @@ public final class KeysService extends KeysGrpc.KeysImplBase {
     respond(
         observer,
         () -> {
-          List<KeyValueTable.Row> rows = secrets.list(request.getAfter(), PAGE + 1);
+          List<Row<SealedSecret>> rows = secrets.list(request.getAfter(), PAGE + 1);
           ListSecretsResponse.Builder response =
               ListSecretsResponse.newBuilder().setMore(rows.size() > PAGE);
           rows.stream()

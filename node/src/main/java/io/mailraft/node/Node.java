@@ -287,10 +287,10 @@ public final class Node implements AutoCloseable {
             this::dkimProvider,
             claim -> forwardedSenders.isForwarded(claim.message().sender(), claim.zone()),
             config.node().id());
-    queue.entries().onChange(signingKeys);
+    queue.entries().onChange(DkimKeys.NAMESPACE, signingKeys);
     this.adapter = new QueueDeliveryAdapter(queue);
     this.suppressionList = new SuppressionList(queue.entries(), this::suppressionSettings, clock);
-    queue.entries().onChange(suppressionList);
+    queue.entries().onChange(SuppressionList.NAMESPACE, suppressionList);
     this.work =
         new DeliveryWork(
             config.node().id(), config.node().dataDir(), queue::reportIncident, metrics);
@@ -346,7 +346,7 @@ public final class Node implements AutoCloseable {
             adapter,
             matching -> delivery.returnWaiting(matching, SUPPRESSION_CHANGED),
             metrics);
-    queue.entries().onChange(suppressed);
+    queue.entries().onChange(SuppressionList.NAMESPACE, suppressed);
     this.dkimTasks =
         new DkimTasks(
             dkimKeys,

@@ -5,16 +5,17 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.api.admin.AuditEntry;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import io.mailraft.queue.shard.row.StoredTexts;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,13 +29,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditEntries implements AuditLog {
   private static final Logger LOG = LoggerFactory.getLogger(AuditEntries.class);
-  private static final String NAMESPACE = "audit";
+  private static final Namespace<AuditEntry> NAMESPACE =
+      Namespace.of("audit", AuditEntry.parser(), EntryBackup.BACKUP_INCLUDED);
 
   /** Number of entries after which a node deletes old ones. */
   private static final int DELETION_INTERVAL = 200;
 
   private static final String APPLY_DOCUMENT = AuditedChange.words("ApplyDocument");
-  private static final int PAGE = 500;
+
   private static final int DETAIL_CHARS_MAX = 2000;
   private static final int TEXT_CHARS_MAX = 700;
   private static final int TARGET_CHARS_MAX = 200;
@@ -135,8 +137,7 @@ public final class AuditEntries implements AuditLog {
             .formatted(
                 Long.MAX_VALUE - entry.getTimeMillis(), ThreadLocalRandom.current().nextInt());
     try {
-      var _ =
-          entries.write(List.of(new Change(NAMESPACE, key, Optional.of(entry.toByteString()), 0)));
+      var _ = entries.write(List.of(NAMESPACE.put(key, entry, 0)));
       if (added.getAndIncrement() % DELETION_INTERVAL == 0 && deleting.tryAcquire()) {
         Thread.ofVirtual().name("audit-deletion").start(this::deleteOld);
       }
@@ -146,23 +147,10 @@ public final class AuditEntries implements AuditLog {
   }
 
   private void deleteOld() {
-    AuditRetention<Change> retention = new AuditRetention<>(clock.millis());
-    String last = "";
-    List<KeyValueTable.Row> page;
+    AuditRetention<EntryChange> retention = new AuditRetention<>(clock.millis());
     try {
-      do {
-        page = entries.list(NAMESPACE, "", last, PAGE);
-        for (KeyValueTable.Row row : page) {
-          retention.add(
-              entry(row), new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()));
-          last = row.key();
-        }
-      } while (page.size() == PAGE);
-      List<Change> surplus = retention.surplus();
-      for (int i = 0; i < surplus.size(); i += PAGE) {
-        // Fails if another node deletes them just now.
-        var _ = entries.write(surplus.subList(i, Math.min(surplus.size(), i + PAGE)));
-      }
+      entries.all(NAMESPACE, "").forEach(row -> retention.add(entry(row), row.deletion()));
+      entries.deleteUnchanged(retention.surplus().stream());
     } catch (QueueException | RuntimeException e) {
       LOG.debug("old entries of the audit log not deleted", e);
     } finally {
@@ -188,31 +176,20 @@ public final class AuditEntries implements AuditLog {
    */
   public Page list(String before, int limit, String account, String text, boolean details) {
     String sought = text.toLowerCase(Locale.ROOT);
-    List<AuditEntry> found = new ArrayList<>();
-    String last = before;
-    List<KeyValueTable.Row> page;
-    do {
-      page = entries.list(NAMESPACE, "", last, PAGE);
-      for (KeyValueTable.Row row : page) {
-        AuditEntry full = entry(row);
-        AuditEntry entry =
-            details
-                ? full
-                : full.toBuilder()
-                    .clearSettings()
-                    .clearDetail()
-                    .setError(errorForAll(full))
-                    .build();
-        last = row.key();
-        if ((account.isEmpty() || entry.getAccount().equals(account)) && contains(entry, sought)) {
-          if (found.size() == limit) {
-            return new Page(found, true);
-          }
-          found.add(entry);
-        }
-      }
-    } while (page.size() == PAGE);
-    return new Page(found, false);
+    List<AuditEntry> found =
+        entries
+            .all(NAMESPACE, before)
+            .map(AuditEntries::entry)
+            .map(entry -> details ? entry : withoutDetails(entry))
+            .filter(entry -> account.isEmpty() || entry.getAccount().equals(account))
+            .filter(entry -> contains(entry, sought))
+            .limit(limit + 1L)
+            .toList();
+    return new Page(found.subList(0, Math.min(limit, found.size())), found.size() > limit);
+  }
+
+  private static AuditEntry withoutDetails(AuditEntry entry) {
+    return entry.toBuilder().clearSettings().clearDetail().setError(errorForAll(entry)).build();
   }
 
   private static boolean contains(AuditEntry entry, String sought) {
@@ -229,12 +206,8 @@ public final class AuditEntries implements AuditLog {
             .anyMatch(value -> value.toLowerCase(Locale.ROOT).contains(sought));
   }
 
-  private static AuditEntry entry(KeyValueTable.Row row) {
-    try {
-      return AuditEntry.parseFrom(row.value()).toBuilder().setId(row.key()).build();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot parse an entry of the audit log", e);
-    }
+  private static AuditEntry entry(Row<AuditEntry> row) {
+    return row.value().toBuilder().setId(row.key()).build();
   }
 
   /**

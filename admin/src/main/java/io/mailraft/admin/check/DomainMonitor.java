@@ -2,18 +2,18 @@ package io.mailraft.admin.check;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import com.google.protobuf.ByteString;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
@@ -21,6 +21,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class DomainMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DomainMonitor.class);
-  private static final String NAMESPACE = "domain-checks";
+
+  /** Result of the last check by domain. */
+  private static final Namespace<String> NAMESPACE =
+      Namespace.ofText("domain-checks", EntryBackup.BACKUP_INCLUDED);
+
   private static final Duration CHECK_INTERVAL = Duration.ofDays(1);
 
   private static final Duration PUBLISH_INTERVAL = Duration.ofSeconds(10);
@@ -48,10 +53,9 @@ public final class DomainMonitor implements AutoCloseable {
   /** Limit of the checks in one round. */
   private static final int ROUND_MAX = 200;
 
-  private static final int PAGE = 1_000;
   private static final int TEXT_CHARS_MAX = 900;
-  private static final ByteString PASSED = ByteString.copyFromUtf8("passed");
-  private static final ByteString FAILED = ByteString.copyFromUtf8("failed");
+  private static final String PASSED = "passed";
+  private static final String FAILED = "failed";
 
   private final DomainCheck check;
   private final HeloNames heloNames;
@@ -135,20 +139,22 @@ public final class DomainMonitor implements AutoCloseable {
     if (!check.hasSources(domain)) {
       return false; // For example, the mail leaves through a fixed host.
     }
-    Optional<KeyValueTable.Row> last = queue.entries().get(NAMESPACE, domain);
+    Optional<Row<String>> last = queue.entries().get(NAMESPACE, domain);
     if (last.isPresent() && age(last.get()).compareTo(CHECK_INTERVAL) < 0) {
       return false;
     }
     // The first write reserves the check for this node.
-    ByteString before = last.map(KeyValueTable.Row::value).orElse(PASSED);
-    if (!write(domain, before, last.map(KeyValueTable.Row::revision).orElse(0L))) {
+    String before = last.map(Row::value).orElse(PASSED);
+    if (!queue
+        .entries()
+        .write(List.of(NAMESPACE.put(domain, before, last.map(Row::revision).orElse(0L))))) {
       return false;
     }
     List<Finding> failures =
         check.check(domain, Optional.empty()).stream()
             .filter(finding -> finding.status() == Finding.Status.FAIL)
             .toList();
-    ByteString result = failures.isEmpty() ? PASSED : FAILED;
+    String result = failures.isEmpty() ? PASSED : FAILED;
     if (!result.equals(before)) {
       queue.entries().put(NAMESPACE, domain, result);
     }
@@ -169,52 +175,30 @@ public final class DomainMonitor implements AutoCloseable {
     return true;
   }
 
-  private Duration age(KeyValueTable.Row row) {
+  private Duration age(Row<String> row) {
     return Duration.ofMillis(clock.millis() - row.writtenMillis());
-  }
-
-  private boolean write(String domain, ByteString value, long revision) throws QueueException {
-    return queue
-        .entries()
-        .write(List.of(new KeyValueStore.Change(NAMESPACE, domain, Optional.of(value), revision)));
   }
 
   /** Counts failed domains, and deletes the results of domains that send no more mail. */
   private void countResults() throws QueueException {
-    int count = 0;
-    String after = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = queue.entries().list(NAMESPACE, "", after, PAGE);
-      for (KeyValueTable.Row row : page) {
-        after = row.key();
-        if (age(row).compareTo(UNUSED_MAX) > 0) {
-          if (queue.entries().leading()) {
-            queue.entries().delete(NAMESPACE, row.key());
-          }
-        } else if (row.value().equals(FAILED)) {
-          count++;
-        }
-      }
-    } while (page.size() == PAGE);
-    failed.set(count);
+    KeyValueStore entries = queue.entries();
+    if (entries.leading()) {
+      entries.deleteUnchanged(entries.all(NAMESPACE, "").filter(this::isUnused).map(Row::deletion));
+    }
+    failed.set((int) failures().filter(row -> !isUnused(row)).count());
+  }
+
+  private boolean isUnused(Row<String> row) {
+    return age(row).compareTo(UNUSED_MAX) > 0;
+  }
+
+  private Stream<Row<String>> failures() {
+    return queue.entries().all(NAMESPACE, "").filter(row -> row.value().equals(FAILED));
   }
 
   /** Returns sender domains that failed their last check, up to a maximum number. */
   public List<String> failed(int limit) {
-    List<String> domains = new ArrayList<>();
-    String after = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = queue.entries().list(NAMESPACE, "", after, PAGE);
-      for (KeyValueTable.Row row : page) {
-        after = row.key();
-        if (row.value().equals(FAILED) && domains.size() < limit) {
-          domains.add(row.key());
-        }
-      }
-    } while (page.size() == PAGE && domains.size() < limit);
-    return domains;
+    return failures().limit(limit).map(Row::key).toList();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.mailraft.admin.check;
 
-import com.google.protobuf.ByteString;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 
@@ -13,11 +13,12 @@ import io.mailraft.queue.replica.KeyValueStore;
  * @param helo its name in EHLO
  */
 public record HeloNames(String node, String helo, KeyValueStore entries) {
-  private static final String NAMESPACE = "helo-names";
+  private static final Namespace<String> NAMESPACE =
+      Namespace.ofText("helo-names", EntryBackup.BACKUP_OMITTED);
 
   /** Publishes the name of this node. Writes nothing if it has not changed. */
   void publish() throws QueueException {
-    entries.put(NAMESPACE, node, ByteString.copyFromUtf8(helo));
+    entries.put(NAMESPACE, node, helo);
   }
 
   /** Returns the name of a node; empty if it has not published one yet. */
@@ -25,10 +26,6 @@ public record HeloNames(String node, String helo, KeyValueStore entries) {
     if (other.equals(node)) {
       return helo;
     }
-    return entries
-        .get(NAMESPACE, other)
-        .map(KeyValueTable.Row::value)
-        .map(ByteString::toStringUtf8)
-        .orElse("");
+    return entries.value(NAMESPACE, other).orElse("");
   }
 }

@@ -3,20 +3,20 @@ package io.mailraft.feedback.quota;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Splitter;
-import com.google.protobuf.ByteString;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class QuotaMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QuotaMonitor.class);
-  private static final String NAMESPACE = "quota-events";
+  private static final Namespace<String> NAMESPACE =
+      Namespace.ofText("quota-events", EntryBackup.BACKUP_OMITTED);
   private static final int NEARLY_PERCENT = 80;
 
   /** Limit of the waiting events. Further ones are raised after the next decision. */
@@ -48,11 +49,10 @@ public final class QuotaMonitor implements AutoCloseable {
   /** Longer than any window. */
   private static final Duration REMEMBERED = Duration.ofDays(2);
 
-  private static final int PAGE = 100;
   private static final int RAISED_MAX = 10_000;
 
   /** Marks of the last events by counter, so that most decisions need no read of the store. */
-  private final Cache<String, ByteString> raised =
+  private final Cache<String, String> raised =
       Caffeine.newBuilder().maximumSize(RAISED_MAX).build();
 
   private final Queue queue;
@@ -75,13 +75,13 @@ public final class QuotaMonitor implements AutoCloseable {
   /** Event to raise. */
   private record Alert(QuotaCounter counter, QuotaGrant grant, ClusterEventKind kind) {
     /** Returns the value that the key-value store has after the event. */
-    ByteString mark() {
-      return ByteString.copyFromUtf8(grant.getWindowMillis() + " " + kind.getNumber());
+    String mark() {
+      return grant.getWindowMillis() + " " + kind.getNumber();
     }
 
     /** Returns whether this event, or a worse one, was raised in the same window. */
-    boolean isRaised(ByteString mark) {
-      List<String> parts = Splitter.on(' ').limit(2).splitToList(mark.toStringUtf8());
+    boolean isRaised(String mark) {
+      List<String> parts = Splitter.on(' ').limit(2).splitToList(mark);
       return parts.get(0).equals(String.valueOf(grant.getWindowMillis()))
           && Integer.parseInt(parts.get(1)) >= kind.getNumber();
     }
@@ -136,7 +136,7 @@ public final class QuotaMonitor implements AutoCloseable {
     }
   }
 
-  private static boolean isRaised(Alert alert, @Nullable ByteString mark) {
+  private static boolean isRaised(Alert alert, @Nullable String mark) {
     return mark != null && alert.isRaised(mark);
   }
 
@@ -161,7 +161,7 @@ public final class QuotaMonitor implements AutoCloseable {
     KeyValueStore entries = queue.entries();
     String key = alert.counter().name();
     try {
-      Optional<ByteString> last = entries.get(NAMESPACE, key).map(KeyValueTable.Row::value);
+      Optional<String> last = entries.value(NAMESPACE, key);
       if (last.filter(alert::isRaised).isPresent()) {
         raised.put(key, last.get());
       } else if (mayRaise()) {
@@ -195,22 +195,11 @@ public final class QuotaMonitor implements AutoCloseable {
 
   private void forgetOld(KeyValueStore entries) throws QueueException {
     long now = clock.millis();
-    String after = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = entries.list(NAMESPACE, "", after, PAGE);
-      List<KeyValueStore.Change> changes = new ArrayList<>();
-      for (KeyValueTable.Row row : page) {
-        after = row.key();
-        if (now - row.writtenMillis() > REMEMBERED.toMillis()) {
-          changes.add(
-              new KeyValueStore.Change(NAMESPACE, row.key(), Optional.empty(), row.revision()));
-        }
-      }
-      if (!changes.isEmpty()) {
-        var _ = entries.write(changes);
-      }
-    } while (page.size() == PAGE);
+    entries.deleteUnchanged(
+        entries
+            .all(NAMESPACE, "")
+            .filter(row -> now - row.writtenMillis() > REMEMBERED.toMillis())
+            .map(Row::deletion));
   }
 
   @Override

@@ -57,7 +57,7 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
 
   /** Starts to follow the cluster document and the leadership. The node must have joined. */
   public void start() {
-    queue.entries().onChange(this);
+    queue.entries().onChange(WebhookPositions.NAMESPACE, this);
     var _ =
         timer.scheduleWithFixedDelay(
             this::review, 0, REVIEW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -123,8 +123,8 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   private double lagSeconds(String name) {
     return queue
         .entries()
-        .get(WebhookPositions.NAMESPACE, name)
-        .map(row -> lag(WebhookPositions.parse(row.value()), clock.millis()).toMillis() / 1000.0)
+        .value(WebhookPositions.NAMESPACE, name)
+        .map(state -> lag(state, clock.millis()).toMillis() / 1000.0)
         .orElse(0.0);
   }
 
@@ -136,16 +136,14 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   }
 
   @Override
-  public void onChange(String namespace, List<String> keys) {
-    if (namespace.equals(WebhookPositions.NAMESPACE)) {
-      keys.forEach(
-          key -> {
-            WebhookSender sender = senders.get(key);
-            if (sender != null) {
-              sender.onChange();
-            }
-          });
-    }
+  public void onChange(List<String> keys) {
+    keys.forEach(
+        key -> {
+          WebhookSender sender = senders.get(key);
+          if (sender != null) {
+            sender.onChange();
+          }
+        });
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.mailraft.feedback.webhook;
 
 import io.mailraft.api.stored.StoredWebhook;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.WebhookPositions;
@@ -15,8 +15,6 @@ import java.util.function.UnaryOperator;
 final class WebhookStates {
   /** Time for which the state of a removed endpoint is kept, in case it is added again. */
   private static final Duration REMOVED_KEPT = Duration.ofDays(1);
-
-  private static final int ROWS_MAX = 1_000;
 
   private final KeyValueStore entries;
 
@@ -35,8 +33,8 @@ final class WebhookStates {
     return entries.get(WebhookPositions.NAMESPACE, name).map(WebhookStates::versioned);
   }
 
-  private static Versioned versioned(KeyValueTable.Row row) {
-    return new Versioned(WebhookPositions.parse(row.value()), row.revision());
+  private static Versioned versioned(Row<StoredWebhook> row) {
+    return new Versioned(row.value(), row.revision());
   }
 
   /**
@@ -48,11 +46,7 @@ final class WebhookStates {
    */
   Versioned write(String name, StoredWebhook next, long revision)
       throws QueueException, StateChangedException {
-    boolean written =
-        entries.write(
-            List.of(
-                new KeyValueStore.Change(
-                    WebhookPositions.NAMESPACE, name, Optional.of(next.toByteString()), revision)));
+    boolean written = entries.write(List.of(WebhookPositions.NAMESPACE.put(name, next, revision)));
     Optional<Versioned> present = get(name);
     if (!written || present.isEmpty() || !present.get().state().equals(next)) {
       throw new StateChangedException(name);
@@ -62,25 +56,20 @@ final class WebhookStates {
 
   /** Replaces a state by a function of the present one, for a command. */
   void update(String name, UnaryOperator<StoredWebhook> change) throws QueueException {
-    entries.update(
-        WebhookPositions.NAMESPACE,
-        name,
-        value ->
-            Optional.of(
-                change
-                    .apply(
-                        value
-                            .map(WebhookPositions::parse)
-                            .orElse(StoredWebhook.getDefaultInstance()))
-                    .toByteString()));
+    var _ =
+        entries.update(
+            WebhookPositions.NAMESPACE,
+            name,
+            state -> Optional.of(change.apply(state.orElse(StoredWebhook.getDefaultInstance()))));
   }
 
   /** Deletes the states of endpoints that were removed from the cluster document. */
   void deleteExcept(Set<String> names, long nowMillis) throws QueueException {
-    for (KeyValueTable.Row row : entries.list(WebhookPositions.NAMESPACE, "", "", ROWS_MAX)) {
-      if (!names.contains(row.key()) && nowMillis - row.writtenMillis() > REMOVED_KEPT.toMillis()) {
-        entries.delete(WebhookPositions.NAMESPACE, row.key());
-      }
-    }
+    entries.deleteUnchanged(
+        entries
+            .all(WebhookPositions.NAMESPACE, "")
+            .filter(row -> !names.contains(row.key()))
+            .filter(row -> nowMillis - row.writtenMillis() > REMOVED_KEPT.toMillis())
+            .map(Row::deletion));
   }
 }

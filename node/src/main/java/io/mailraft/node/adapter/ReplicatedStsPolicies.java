@@ -2,10 +2,12 @@ package io.mailraft.node.adapter;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
-import com.google.protobuf.ByteString;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.delivery.tls.StsPolicyStore;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.nio.charset.StandardCharsets;
@@ -23,8 +25,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicatedStsPolicies implements StsPolicyStore {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicatedStsPolicies.class);
-  private static final String NAMESPACE = "mta-sts";
-  private static final int PAGE = 500;
+  private static final Namespace<Stored> NAMESPACE =
+      Namespace.ofText("mta-sts", EntryBackup.BACKUP_INCLUDED)
+          .as(ReplicatedStsPolicies::fromText, ReplicatedStsPolicies::toText);
 
   /** Stored policies above which this node stores no others. They stay in its memory. */
   private static final int POLICIES_MAX = 200_000;
@@ -37,7 +40,7 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
   private final KeyValueStore store;
   private final InstantSource clock;
   private Instant lastCleaned = Instant.EPOCH;
-  private int count;
+  private long count;
 
   public ReplicatedStsPolicies(KeyValueStore store, InstantSource clock) {
     this.store = store;
@@ -46,18 +49,28 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
 
   @Override
   public Optional<Stored> read(String domain) {
-    return store.get(NAMESPACE, domain).flatMap(row -> parse(domain, row.value()));
+    return store.get(NAMESPACE, domain).flatMap(ReplicatedStsPolicies::readable);
   }
 
-  private static Optional<Stored> parse(String domain, ByteString value) {
-    List<String> parts =
-        Splitter.on(CharMatcher.anyOf(" \n")).limit(3).splitToList(value.toStringUtf8());
+  private static Stored fromText(String text) {
+    List<String> parts = Splitter.on(CharMatcher.anyOf(" \n")).limit(3).splitToList(text);
+    if (parts.size() < 3) {
+      throw new IllegalArgumentException("expected an id, a time and a policy");
+    }
+    return new Stored(
+        parts.get(0), parts.get(2), Instant.ofEpochMilli(Long.parseLong(parts.get(1))));
+  }
+
+  private static String toText(Stored policy) {
+    return policy.id() + " " + policy.fetched().toEpochMilli() + "\n" + policy.text();
+  }
+
+  /** An unreadable policy counts as missing, so that it is fetched again. */
+  private static Optional<Stored> readable(Row<Stored> row) {
     try {
-      return Optional.of(
-          new Stored(
-              parts.get(0), parts.get(2), Instant.ofEpochMilli(Long.parseLong(parts.get(1)))));
-    } catch (NumberFormatException | IndexOutOfBoundsException e) {
-      LOG.warn("stored MTA-STS policy is unreadable domain={}", domain, e);
+      return Optional.of(row.value());
+    } catch (UnreadableEntryException e) {
+      LOG.warn("stored MTA-STS policy is unreadable domain={}", row.key(), e);
       return Optional.empty();
     }
   }
@@ -69,11 +82,7 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
       if (policy.text().getBytes(StandardCharsets.UTF_8).length > POLICY_BYTES_MAX || !reserve()) {
         return;
       }
-      store.put(
-          NAMESPACE,
-          domain,
-          ByteString.copyFromUtf8(
-              policy.id() + " " + policy.fetched().toEpochMilli() + "\n" + policy.text()));
+      store.put(NAMESPACE, domain, policy);
     } catch (QueueException | IllegalArgumentException e) {
       LOG.warn(
           "MTA-STS policy not stored, it applies on this node only domain={} error=\"{}\"",
@@ -100,27 +109,12 @@ public final class ReplicatedStsPolicies implements StsPolicyStore {
       }
       lastCleaned = now;
     }
-    int kept = 0;
-    String after = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = store.list(NAMESPACE, "", after, PAGE);
-      List<KeyValueStore.Change> expired =
-          page.stream()
-              .filter(
-                  row -> parse(row.key(), row.value()).filter(one -> applies(one, now)).isEmpty())
-              .map(
-                  row ->
-                      new KeyValueStore.Change(
-                          NAMESPACE, row.key(), Optional.empty(), row.revision()))
-              .toList();
-      // If another node has changed one of them meanwhile, the next day removes the others.
-      if (!expired.isEmpty() && !store.write(expired)) {
-        LOG.debug("expired MTA-STS policies not removed count={}", expired.size());
-      }
-      kept += page.size() - expired.size();
-      after = page.isEmpty() ? after : page.getLast().key();
-    } while (page.size() == PAGE);
+    store.deleteUnchanged(
+        store
+            .all(NAMESPACE, "")
+            .filter(row -> readable(row).filter(policy -> applies(policy, now)).isEmpty())
+            .map(Row::deletion));
+    long kept = store.all(NAMESPACE, "").count();
     synchronized (this) {
       count = kept;
     }

@@ -204,32 +204,29 @@ class StateMachineFuzzTest {
     switch (records.next(6)) {
       case 0 ->
           change
-              .setNamespace(SuspendedTargets.NAMESPACE)
+              .setNamespace(SuspendedTargets.NAMESPACE.name())
               .setKey(
                   records.oneOf(List.of("zone/", "domain/", "site/", "source/", "account/"))
                       + change.getKey())
               .setValue(records.fill(StoredSuspension.newBuilder(), 0).toByteString());
       case 1 ->
           change
-              .setNamespace(AutomaticActionState.NAMESPACE)
+              .setNamespace(AutomaticActionState.NAMESPACE.name())
               .setValue(records.fill(StoredAction.newBuilder(), 0).toByteString());
       case 2 ->
           change
-              .setNamespace(NodeDrains.NAMESPACE)
+              .setNamespace(NodeDrains.NAMESPACE.name())
               .setKey(NodeDrains.KEY)
               .setValue(records.fill(StoredDrains.newBuilder(), 0).toByteString());
       case 3 ->
           change
-              .setNamespace(NodeDrains.NAMESPACE)
+              .setNamespace(ControlStateMachine.MEMBERS.name())
               .setKey(ControlStateMachine.MEMBERS_KEY)
               .setValue(records.fill(StoredMembers.newBuilder(), 0).toByteString());
       default -> {}
     }
     if (records.next(8) < 7) {
-      change.setRevision(
-          KeyValueTable.get(view, change.getNamespace(), change.getKey())
-              .map(KeyValueTable.Row::revision)
-              .orElse(0L));
+      change.setRevision(KeyValueTable.overwriting(view, change.build()).getRevision());
     }
   }
 
@@ -294,7 +291,7 @@ class StateMachineFuzzTest {
         "suspend_zone {}",
         "suspend_zone {zone: '\\0a'}",
         "set_document {restored_version: 9223372036854775807}",
-        "write_entries {changes {namespace: 'nodes' key: 'members' value: 'x'}}",
+        "write_entries {changes {namespace: 'members' key: 'members' value: 'x'}}",
         "write_entries {changes {namespace: 'actions' key: 'a' value: 'x'}}",
         "outcomes {outcomes {ID kind: DEFERRED next_zone: 'a\\0b'}}"
       })

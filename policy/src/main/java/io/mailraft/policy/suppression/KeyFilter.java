@@ -69,14 +69,12 @@ final class KeyFilter implements KeyValueTable.Listener {
   }
 
   @Override
-  public synchronized void onChange(String namespace, List<String> keys) {
-    if (namespace.equals(SuppressionList.NAMESPACE)) {
-      current.ifPresent(filter -> keys.forEach(filter::add));
-      next.ifPresent(filter -> keys.forEach(filter::add));
-      changesLeft -= keys.size();
-      empty = false;
-      outdated |= changesLeft < 0;
-    }
+  public synchronized void onChange(List<String> keys) {
+    current.ifPresent(filter -> keys.forEach(filter::add));
+    next.ifPresent(filter -> keys.forEach(filter::add));
+    changesLeft -= keys.size();
+    empty = false;
+    outdated |= changesLeft < 0;
   }
 
   @Override

@@ -95,10 +95,8 @@ public final class SuppressionFilter implements KeyValueTable.Listener, AutoClos
   }
 
   @Override
-  public void onChange(String namespace, List<String> keys) {
-    if (namespace.equals(SuppressionList.NAMESPACE)) {
-      collect(keys);
-    }
+  public void onChange(List<String> keys) {
+    collect(keys);
   }
 
   /** A snapshot can contain any number of new entries. */

@@ -1,12 +1,14 @@
 package io.mailraft.policy.suppression;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.replica.KeyValueStore;
@@ -56,10 +58,14 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Account of entries that apply to all mail. */
   public static final String ALL_ACCOUNTS = "";
 
-  static final String NAMESPACE = "suppression";
+  /** Entries by account and address. */
+  public static final Namespace<StoredSuppression> NAMESPACE =
+      Namespace.of("suppression", StoredSuppression.parser(), EntryBackup.BACKUP_INCLUDED);
 
   /** Number of entries of each account. It changes in one write with the entries. */
-  private static final String COUNTS = "suppression-count";
+  private static final Namespace<Long> COUNTS =
+      Namespace.ofText("suppression-count", EntryBackup.BACKUP_INCLUDED)
+          .as(Long::valueOf, String::valueOf);
 
   /** Maximum length of reason and source, in characters. */
   public static final int TEXT_CHARS_MAX = 200;
@@ -74,9 +80,6 @@ public final class SuppressionList implements KeyValueTable.Listener {
   private static final int WRITE_ENTRIES_MAX = 2_000;
 
   private static final int WRITE_BYTES_MAX = KeyValueStore.WRITE_MAX / 2;
-
-  /** Attempts while other writers change the same entries. */
-  private static final int ATTEMPTS = 20;
 
   /** Longest wait for other writes of this node. */
   private static final Duration WRITER_WAIT = Duration.ofSeconds(8);
@@ -110,7 +113,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @param position position in the request
    * @param value empty to remove the entry
    */
-  private record Edit(int position, String account, Optional<ByteString> value) {}
+  private record Edit(int position, String account, Optional<StoredSuppression> value) {}
 
   /** Creates the list. It must be registered as listener of the store. */
   public SuppressionList(
@@ -122,14 +125,12 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   private List<String> keys(String after) {
-    return entries.list(NAMESPACE, "", after, PAGE_MAX).stream()
-        .map(KeyValueTable.Row::key)
-        .toList();
+    return entries.list(NAMESPACE, "", after, PAGE_MAX).stream().map(Row::key).toList();
   }
 
   @Override
-  public void onChange(String namespace, List<String> keys) {
-    filter.onChange(namespace, keys);
+  public void onChange(List<String> keys) {
+    filter.onChange(keys);
   }
 
   @Override
@@ -226,7 +227,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
     String after = "";
     int bytes = 0;
     while (bytes < PAGE_BYTES_MAX) {
-      List<KeyValueTable.Row> first = entries.list(NAMESPACE, "", after, 1);
+      List<Row<StoredSuppression>> first = entries.list(NAMESPACE, "", after, 1);
       if (first.isEmpty()) {
         return found;
       }
@@ -256,11 +257,11 @@ public final class SuppressionList implements KeyValueTable.Listener {
     int bytes = 0;
     while (page.size() < limit && bytes < PAGE_BYTES_MAX) {
       int count = Math.min(READ_ENTRIES_MAX, limit - page.size());
-      List<KeyValueTable.Row> rows = entries.list(NAMESPACE, prefix, last, count);
-      for (KeyValueTable.Row row : rows) {
+      List<Row<StoredSuppression>> rows = entries.list(NAMESPACE, prefix, last, count);
+      for (Row<StoredSuppression> row : rows) {
         page.add(entry(row));
         last = row.key();
-        bytes += last.length() + row.value().size();
+        bytes += last.length() + row.bytes().size();
       }
       if (rows.size() < count) {
         return new Page(page, "");
@@ -287,8 +288,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
                     .setSinceMillis(
                         entry.getSinceMillis() == 0 ? clock.millis() : entry.getSinceMillis())
                     .setUntilMillis(entry.getUntilMillis())
-                    .build()
-                    .toByteString()));
+                    .build()));
   }
 
   /**
@@ -302,7 +302,9 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   private Changed change(
-      String verb, List<Suppression> requested, Function<Suppression, Optional<ByteString>> value)
+      String verb,
+      List<Suppression> requested,
+      Function<Suppression, Optional<StoredSuppression>> value)
       throws QueueException {
     Map<Integer, String> problems = new TreeMap<>();
     Map<String, Edit> batch = new LinkedHashMap<>();
@@ -319,10 +321,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
         problems.put(i, problem.get());
         continue;
       }
-      Optional<ByteString> next = value.apply(entry);
+      Optional<StoredSuppression> next = value.apply(entry);
       batch.put(
           key(entry.getAccount(), address.orElseThrow()), new Edit(i, entry.getAccount(), next));
-      bytes += next.map(ByteString::size).orElse(0);
+      bytes += next.map(StoredSuppression::getSerializedSize).orElse(0);
       if (batch.size() == WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
         changed += write(batch, problems);
         batch.clear();
@@ -350,22 +352,16 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @return last key of this page; empty after the last page
    */
   String removeEnded(String after, int limit) throws QueueException {
-    List<KeyValueTable.Row> page = entries.list(NAMESPACE, "", after, limit);
+    List<Row<StoredSuppression>> page = entries.list(NAMESPACE, "", after, limit);
     long now = clock.millis();
-    List<KeyValueStore.Change> removals =
-        page.stream()
-            .filter(row -> entry(row).hasEnded(now))
-            .map(
-                row ->
-                    new KeyValueStore.Change(
-                        NAMESPACE, row.key(), Optional.empty(), row.revision()))
-            .toList();
+    List<EntryChange> removals =
+        page.stream().filter(row -> entry(row).hasEnded(now)).map(Row::deletion).toList();
     if (!removals.isEmpty()) {
       // If one of them was changed meanwhile, the next round removes the others.
       lockWriter();
       try {
         Counts counts = new Counts();
-        removals.forEach(removal -> counts.add(accountOf(removal.key()), -1));
+        removals.forEach(removal -> counts.add(accountOf(removal.getKey()), -1));
         var _ = entries.write(counts.with(removals));
       } finally {
         writer.unlock();
@@ -400,29 +396,31 @@ public final class SuppressionList implements KeyValueTable.Listener {
       return 0;
     }
     lockWriter();
+    Map<Integer, String> beyondLimit = new HashMap<>();
+    List<EntryChange> writes = new ArrayList<>();
     try {
-      for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-        Counts counts = new Counts();
-        Map<Integer, String> beyondLimit = new HashMap<>();
-        List<KeyValueStore.Change> writes = changes(batch, counts, beyondLimit);
-        if (writes.isEmpty() || entries.write(counts.with(writes))) {
-          problems.putAll(beyondLimit);
-          return writes.size();
-        }
-      }
+      entries.commit(
+          () -> {
+            Counts counts = new Counts();
+            beyondLimit.clear();
+            writes.clear();
+            writes.addAll(changes(batch, counts, beyondLimit));
+            return writes.isEmpty() ? List.of() : counts.with(writes);
+          });
     } finally {
       writer.unlock();
     }
-    throw tooManyWriters();
+    problems.putAll(beyondLimit);
+    return writes.size();
   }
 
-  private List<KeyValueStore.Change> changes(
+  private List<EntryChange> changes(
       Map<String, Edit> batch, Counts counts, Map<Integer, String> beyondLimit) {
     SuppressionSettings limits = settings.get();
-    List<KeyValueStore.Change> writes = new ArrayList<>(batch.size());
+    List<EntryChange> writes = new ArrayList<>(batch.size());
     batch.forEach(
         (key, edit) -> {
-          long revision = entries.get(NAMESPACE, key).map(KeyValueTable.Row::revision).orElse(0L);
+          long revision = entries.revision(NAMESPACE, key);
           int added = (edit.value().isPresent() ? 1 : 0) - (revision == 0 ? 0 : 1);
           boolean forAll = edit.account().equals(ALL_ACCOUNTS);
           int limit = forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount();
@@ -436,7 +434,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
                         forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
           } else if (revision != 0 || edit.value().isPresent()) {
             counts.add(edit.account(), added);
-            writes.add(new KeyValueStore.Change(NAMESPACE, key, edit.value(), revision));
+            writes.add(
+                edit.value().isPresent()
+                    ? NAMESPACE.put(key, edit.value().get(), revision)
+                    : NAMESPACE.delete(key, revision));
           }
         });
     return writes;
@@ -445,18 +446,14 @@ public final class SuppressionList implements KeyValueTable.Listener {
   private void lockWriter() throws QueueException {
     try {
       if (!writer.tryLock(WRITER_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw tooManyWriters();
+        throw new QueueException(
+            Reason.BUSY, "entries of the suppression list change too often; try again");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new QueueException(
           Reason.BUSY, "interrupted before the suppression list was changed; try again", e);
     }
-  }
-
-  private static QueueException tooManyWriters() {
-    return new QueueException(
-        Reason.BUSY, "entries of the suppression list change too often; try again");
   }
 
   /** Numbers of entries by account, as one write reads and changes them. */
@@ -469,9 +466,9 @@ public final class SuppressionList implements KeyValueTable.Listener {
     }
 
     private long read(String account) {
-      Optional<KeyValueTable.Row> row = entries.get(COUNTS, key(account, ""));
-      revisions.put(account, row.map(KeyValueTable.Row::revision).orElse(0L));
-      return row.map(found -> Long.parseLong(found.value().toStringUtf8())).orElse(0L);
+      Optional<Row<Long>> row = entries.get(COUNTS, key(account, ""));
+      revisions.put(account, row.map(Row::revision).orElse(0L));
+      return row.map(Row::value).orElse(0L);
     }
 
     void add(String account, int added) {
@@ -479,17 +476,14 @@ public final class SuppressionList implements KeyValueTable.Listener {
     }
 
     /** Returns changes of entries together with the new numbers. */
-    List<KeyValueStore.Change> with(List<KeyValueStore.Change> changes) {
-      List<KeyValueStore.Change> all = new ArrayList<>(changes);
+    List<EntryChange> with(List<EntryChange> changes) {
+      List<EntryChange> all = new ArrayList<>(changes);
       // Also a 0 is written: a write of deletions only would not fail if its entries are gone.
       numbers.forEach(
           (account, number) ->
               all.add(
-                  new KeyValueStore.Change(
-                      COUNTS,
-                      key(account, ""),
-                      Optional.of(ByteString.copyFromUtf8(Long.toString(Math.max(0, number)))),
-                      revisions.getOrDefault(account, 0L))));
+                  COUNTS.put(
+                      key(account, ""), Math.max(0, number), revisions.getOrDefault(account, 0L))));
       return all;
     }
   }
@@ -502,15 +496,8 @@ public final class SuppressionList implements KeyValueTable.Listener {
     return account + SEPARATOR + address;
   }
 
-  private static SuppressionEntry entry(KeyValueTable.Row row) {
-    int separator = row.key().indexOf(SEPARATOR);
-    try {
-      return new SuppressionEntry(
-          row.key().substring(separator + 1),
-          accountOf(row.key()),
-          StoredSuppression.parseFrom(row.value()));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot parse an entry of the suppression list", e);
-    }
+  private static SuppressionEntry entry(Row<StoredSuppression> row) {
+    return new SuppressionEntry(
+        row.key().substring(row.key().indexOf(SEPARATOR) + 1), accountOf(row.key()), row.value());
   }
 }

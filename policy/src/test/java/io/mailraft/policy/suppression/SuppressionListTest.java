@@ -55,7 +55,7 @@ class SuppressionListTest {
     list =
         new SuppressionList(
             queue.entries(), () -> SuppressionSettings.NONE, InstantSource.system());
-    queue.entries().onChange(list);
+    queue.entries().onChange(SuppressionList.NAMESPACE, list);
   }
 
   @AfterAll
@@ -188,7 +188,7 @@ class SuppressionListTest {
           .startsWith("550 5.7.1 ")
           .contains("complaint", "mailraft suppression remove stop@filter.example");
 
-      queue.entries().onChange(filter);
+      queue.entries().onChange(SuppressionList.NAMESPACE, filter);
       add(entry("filter.example"));
       Await.until(Duration.ofSeconds(10), "the change", () -> !returned.isEmpty());
       Predicate<Claim> concerned = returned.take();

@@ -1,14 +1,12 @@
 package io.mailraft.queue.control;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.actions.StoredAction;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.Rate;
-import io.mailraft.queue.raft.ApplyException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -25,7 +23,8 @@ import java.util.TreeMap;
  */
 public record AutomaticActionState(Map<String, StoredAction> all, ReceiverActions active) {
   /** Namespace in the key-value store. */
-  public static final String NAMESPACE = "actions";
+  public static final Namespace<StoredAction> NAMESPACE =
+      Namespace.of("actions", StoredAction.parser(), EntryBackup.BACKUP_INCLUDED);
 
   /** No action. */
   public static final AutomaticActionState NONE = of(Map.of());
@@ -40,19 +39,6 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
                     .filter(entry -> entry.getValue().getEndedBy().isEmpty())
                     .flatMap(entry -> action(entry.getKey(), entry.getValue()).stream())
                     .toList()));
-  }
-
-  /**
-   * Parses a value of the key-value store.
-   *
-   * @throws ApplyException if the value is damaged
-   */
-  public static StoredAction parse(ByteString value) {
-    try {
-      return StoredAction.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse an automatic action", e);
-    }
   }
 
   /** Returns the stored form of a rule. */

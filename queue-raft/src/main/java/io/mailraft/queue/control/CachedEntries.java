@@ -3,9 +3,9 @@ package io.mailraft.queue.control;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.WriteEntries;
+import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.store.ReadView;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -19,28 +19,25 @@ import java.util.function.Function;
  * @param <S> type of the published state
  */
 final class CachedEntries<K, V, S> {
-  private static final int PAGE = 1000;
 
-  private final String namespace;
+  private final Namespace<V> namespace;
   private final Function<String, Optional<K>> keyParser;
-  private final Function<ByteString, V> parser;
+
   private final Function<Map<K, V>, S> publisher;
   private final Map<K, V> all = new HashMap<>();
   private S current;
 
   /**
    * @param keyParser parser of a key; returns nothing for keys that a newer version has written
-   * @param parser parser of a value
    * @param publisher returns the state for a map of all values by key, which it must copy
    */
   CachedEntries(
-      String namespace,
+      Namespace<V> namespace,
       Function<String, Optional<K>> keyParser,
-      Function<ByteString, V> parser,
       Function<Map<K, V>, S> publisher) {
     this.namespace = namespace;
     this.keyParser = keyParser;
-    this.parser = parser;
+
     this.publisher = publisher;
     this.current = publisher.apply(all);
   }
@@ -48,15 +45,7 @@ final class CachedEntries<K, V, S> {
   /** Reads all entries, after the database was opened or replaced. */
   void load(ReadView view) {
     all.clear();
-    String last = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = KeyValueTable.list(view, namespace, "", last, PAGE);
-      for (KeyValueTable.Row row : page) {
-        keyParser.apply(row.key()).ifPresent(key -> all.put(key, parser.apply(row.value())));
-        last = row.key();
-      }
-    } while (page.size() == PAGE);
+    namespace.all(view, "").forEach(row -> put(row.key(), row.bytes()));
     current = publisher.apply(all);
   }
 
@@ -64,24 +53,27 @@ final class CachedEntries<K, V, S> {
   boolean apply(WriteEntries record) {
     boolean changed = false;
     for (EntryChange change : record.getChangesList()) {
-      if (change.getNamespace().equals(namespace)) {
+      if (change.getNamespace().equals(namespace.name())) {
         changed = true;
-        keyParser
-            .apply(change.getKey())
-            .ifPresent(
-                key -> {
-                  if (change.getDelete()) {
-                    all.remove(key);
-                  } else {
-                    all.put(key, parser.apply(change.getValue()));
-                  }
-                });
+        if (change.getDelete()) {
+          keyParser.apply(change.getKey()).ifPresent(all::remove);
+        } else {
+          put(change.getKey(), change.getValue());
+        }
       }
     }
     if (changed) {
       current = publisher.apply(all);
     }
     return changed;
+  }
+
+  private void put(String key, ByteString value) {
+    try {
+      keyParser.apply(key).ifPresent(parsed -> all.put(parsed, namespace.parse(key, value)));
+    } catch (UnreadableEntryException e) {
+      throw new ApplyException(String.valueOf(e.getMessage()), e);
+    }
   }
 
   S current() {

@@ -3,6 +3,7 @@ package io.mailraft.queue.control;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.Entry;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.JoinNode;
@@ -10,6 +11,7 @@ import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.RaiseLevel;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.WriteEntries;
+import io.mailraft.api.stored.StoredMembers;
 import io.mailraft.api.stored.StoredNode;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.SlotTable;
@@ -62,7 +64,12 @@ public final class ControlStateMachine implements ReplicatedState {
    */
   static final Duration NUMBER_REUSE = Duration.ofDays(7);
 
-  /** Key of the members of the cluster, in the namespace of the draining nodes. */
+  /** Namespace with the members of the cluster. */
+  public static final Namespace<MemberList> MEMBERS =
+      Namespace.of("members", StoredMembers.parser(), EntryBackup.BACKUP_OMITTED)
+          .as(MemberList::of, MemberList::stored);
+
+  /** Key of the only entry in {@link #MEMBERS}. */
   public static final String MEMBERS_KEY = "members";
 
   /** Duration of a turn by the timestamps of the log. See {@link ClusterState#turn}. */
@@ -87,27 +94,20 @@ public final class ControlStateMachine implements ReplicatedState {
   private final KeyValueTable entries = new KeyValueTable();
   private final CachedEntries<SuspensionTarget, Suspension, SuspendedTargets> suspendedTargets =
       new CachedEntries<>(
-          SuspendedTargets.NAMESPACE,
-          SuspensionTarget::ofKey,
-          Suspension::parse,
-          SuspendedTargets::new);
+          SuspendedTargets.NAMESPACE, SuspensionTarget::ofKey, SuspendedTargets::new);
+
   private final CachedEntries<String, StoredAction, AutomaticActionState> actions =
-      new CachedEntries<>(
-          AutomaticActionState.NAMESPACE,
-          Optional::of,
-          AutomaticActionState::parse,
-          AutomaticActionState::of);
+      new CachedEntries<>(AutomaticActionState.NAMESPACE, Optional::of, AutomaticActionState::of);
+
   private final CachedEntries<String, NodeDrains, NodeDrains> drains =
       new CachedEntries<>(
           NodeDrains.NAMESPACE,
           key -> Optional.of(key).filter(NodeDrains.KEY::equals),
-          NodeDrains::parse,
           all -> all.getOrDefault(NodeDrains.KEY, NodeDrains.NONE));
   private final CachedEntries<String, MemberList, MemberList> members =
       new CachedEntries<>(
-          NodeDrains.NAMESPACE,
+          MEMBERS,
           key -> Optional.of(key).filter(MEMBERS_KEY::equals),
-          MemberList::parse,
           all -> all.getOrDefault(MEMBERS_KEY, MemberList.NONE));
   private boolean changed;
 
@@ -182,9 +182,9 @@ public final class ControlStateMachine implements ReplicatedState {
     quotaListeners.add(listener);
   }
 
-  /** Adds a listener for changes of the key-value store. Called on the apply thread. */
-  public void onEntries(KeyValueTable.Listener listener) {
-    entries.addListener(listener);
+  /** Adds a listener for changes of a namespace. Called on the apply thread. */
+  public void onEntries(Namespace<?> namespace, KeyValueTable.Listener listener) {
+    entries.addListener(namespace.name(), listener);
   }
 
   /** Returns the grants of quotas. */

@@ -1,7 +1,6 @@
 package io.mailraft.queue.control;
 
 import com.google.common.base.Splitter;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.WriteEntries;
@@ -14,13 +13,17 @@ import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 
 /**
  * Part of the control state machine that stores the entries of the key-value store.
@@ -31,24 +34,16 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class KeyValueTable {
   static final Table TABLE = new Table("key-value", Table.Removal.ANY, false);
 
-  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  /** Listeners by namespace. */
+  private final Map<String, List<Listener>> listeners = new ConcurrentHashMap<>();
 
   /** Keys that the current log entry has changed, by namespace. */
   private final Map<String, TreeSet<String>> changed = new LinkedHashMap<>();
 
-  /**
-   * Entry of the key-value store.
-   *
-   * @param key unique in its namespace
-   * @param revision log index of the last write
-   * @param writtenMillis time of the last write by the clock of the log, Unix milliseconds
-   */
-  public record Row(String key, ByteString value, long revision, long writtenMillis) {}
-
-  /** Listener for changes. Called on the apply thread; must not block. */
+  /** Listener for changes of a namespace. Called on the apply thread; must not block. */
   public interface Listener {
-    /** Called after entries of a namespace were written or deleted. */
-    void onChange(String namespace, List<String> keys);
+    /** Called after entries were written or deleted. */
+    void onChange(List<String> keys);
 
     /** Called after a snapshot has replaced all entries. */
     void onReplaced();
@@ -56,14 +51,14 @@ public final class KeyValueTable {
 
   KeyValueTable() {}
 
-  void addListener(Listener listener) {
-    listeners.add(listener);
+  void addListener(String namespace, Listener listener) {
+    listeners.computeIfAbsent(namespace, _ -> new CopyOnWriteArrayList<>()).add(listener);
   }
 
   /** Called after the database was opened or replaced. */
   void load() {
     changed.clear();
-    listeners.forEach(Listener::onReplaced);
+    listeners.values().stream().flatMap(List::stream).forEach(Listener::onReplaced);
   }
 
   /** Writes all changes, or none if a condition is not met. */
@@ -71,7 +66,7 @@ public final class KeyValueTable {
     boolean deletesOnly = record.getChangesList().stream().allMatch(EntryChange::getDelete);
     Optional<ApplyResult> refused = Optional.empty();
     for (EntryChange change : record.getChangesList()) {
-      Optional<StoredEntry> row = row(batch, change.getNamespace(), change.getKey());
+      Optional<StoredEntry> row = find(batch, change.getNamespace(), change.getKey());
       if (row.isPresent() && row.get().getToken() == record.getToken()) {
         return new ApplyResult.Accepted(at.index(), 0); // This record was applied before.
       }
@@ -107,6 +102,7 @@ public final class KeyValueTable {
                 .setRevision(at.index())
                 .setStampMillis(at.stampMillis())
                 .setToken(record.getToken())
+                .setBackupValue(change.getBackupValue())
                 .build()
                 .toByteArray());
       }
@@ -121,7 +117,9 @@ public final class KeyValueTable {
     if (!changed.isEmpty()) {
       changed.forEach(
           (namespace, keys) ->
-              listeners.forEach(listener -> listener.onChange(namespace, List.copyOf(keys))));
+              listeners
+                  .getOrDefault(namespace, List.of())
+                  .forEach(listener -> listener.onChange(List.copyOf(keys))));
       changed.clear();
     }
   }
@@ -131,39 +129,50 @@ public final class KeyValueTable {
   }
 
   /** Returns the entry with a key. */
-  public static Optional<Row> get(ReadView view, String namespace, String key) {
-    return row(view, namespace, key).map(row -> toRow(key, row));
+  public static Optional<StoredEntry> find(ReadView view, String namespace, String key) {
+    return view.get(TABLE, rowKey(namespace, key)).map(KeyValueTable::parse);
+  }
+
+  /** Returns whether the namespace with a name has an entry. */
+  public static boolean hasEntries(ReadView view, String namespace) {
+    AtomicBoolean found = new AtomicBoolean();
+    scan(view, namespace, "", "", (_, _) -> found.getAndSet(true));
+    return found.get();
+  }
+
+  /** Returns a change with the condition that its entry is still as in a state. */
+  public static EntryChange overwriting(ReadView view, EntryChange change) {
+    long revision =
+        find(view, change.getNamespace(), change.getKey()).map(StoredEntry::getRevision).orElse(0L);
+    return change.toBuilder().setRevision(revision).build();
   }
 
   /**
-   * Returns entries in the order of their keys, compared as UTF-8 bytes.
+   * Visits entries in the order of their keys, until the visitor returns false.
    *
    * @param prefix only keys that begin with this text
    * @param after only keys after this one; empty: from the first one
    */
-  public static List<Row> list(
-      ReadView view, String namespace, String prefix, String after, int limit) {
+  static void scan(
+      ReadView view,
+      String namespace,
+      String prefix,
+      String after,
+      BiPredicate<String, StoredEntry> visitor) {
     byte[] start = rowKey(namespace, prefix);
-    byte[] from = start;
-    if (!after.isEmpty() && compare(rowKey(namespace, after), start) >= 0) {
-      byte[] last = rowKey(namespace, after);
-      from = java.util.Arrays.copyOf(last, last.length + 1);
-    }
+    byte[] next = rowKey(namespace, after + '\0');
     // 0xff does not occur in UTF-8, so this is after every key with the prefix.
-    byte[] to = java.util.Arrays.copyOf(start, start.length + 1);
+    byte[] to = Arrays.copyOf(start, start.length + 1);
     to[start.length] = (byte) 0xff;
     int skipped = rowKey(namespace, "").length;
-    List<Row> rows = new ArrayList<>();
     view.scan(
         TABLE,
-        from,
+        !after.isEmpty() && Arrays.compareUnsigned(next, start) > 0 ? next : start,
         to,
-        (key, value) -> {
-          String name = new String(key, skipped, key.length - skipped, StandardCharsets.UTF_8);
-          rows.add(toRow(name, parse(value)));
-          return rows.size() < limit;
-        });
-    return rows;
+        (key, value) ->
+            visitor.test(
+                new String(key, skipped, key.length - skipped, StandardCharsets.UTF_8),
+                parse(value)));
   }
 
   /**
@@ -174,10 +183,7 @@ public final class KeyValueTable {
    */
   public static List<EntryChange> export(ReadView view, Optional<EntryChange> after, long bytes) {
     byte[] from =
-        after
-            .map(last -> rowKey(last.getNamespace(), last.getKey()))
-            .map(last -> java.util.Arrays.copyOf(last, last.length + 1))
-            .orElse(new byte[0]);
+        after.map(last -> rowKey(last.getNamespace(), last.getKey() + '\0')).orElse(new byte[0]);
     List<EntryChange> entries = new ArrayList<>();
     AtomicLong total = new AtomicLong();
     view.scan(
@@ -187,28 +193,17 @@ public final class KeyValueTable {
         (key, value) -> {
           List<String> names =
               Splitter.on('\0').limit(2).splitToList(new String(key, StandardCharsets.UTF_8));
-          ByteString content = parse(value).getValue();
+          StoredEntry stored = parse(value);
           entries.add(
               EntryChange.newBuilder()
                   .setNamespace(names.get(0))
                   .setKey(names.get(1))
-                  .setValue(content)
+                  .setValue(stored.getValue())
+                  .setBackupValue(stored.getBackupValue())
                   .build());
-          return total.addAndGet(key.length + content.size()) < bytes;
+          return total.addAndGet(key.length + stored.getValue().size()) < bytes;
         });
     return entries;
-  }
-
-  private static int compare(byte[] one, byte[] other) {
-    return java.util.Arrays.compareUnsigned(one, other);
-  }
-
-  private static Optional<StoredEntry> row(ReadView view, String namespace, String key) {
-    return view.get(TABLE, rowKey(namespace, key)).map(KeyValueTable::parse);
-  }
-
-  private static Row toRow(String key, StoredEntry row) {
-    return new Row(key, row.getValue(), row.getRevision(), row.getStampMillis());
   }
 
   private static StoredEntry parse(byte[] value) {

@@ -1,9 +1,7 @@
 package io.mailraft.queue.control;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.stored.StoredDrains;
-import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import java.util.HashMap;
@@ -18,7 +16,9 @@ import java.util.TreeMap;
  */
 public record NodeDrains(Map<String, NodeDrain> all) {
   /** Namespace in the key-value store. */
-  public static final String NAMESPACE = "nodes";
+  public static final Namespace<NodeDrains> NAMESPACE =
+      Namespace.of("drains", StoredDrains.parser(), EntryBackup.BACKUP_OMITTED)
+          .as(NodeDrains::of, NodeDrains::stored);
 
   /** Key of the only entry. */
   public static final String KEY = "drains";
@@ -33,28 +33,16 @@ public record NodeDrains(Map<String, NodeDrain> all) {
     all = Map.copyOf(all);
   }
 
-  /**
-   * Parses the value of the key-value store.
-   *
-   * @throws ApplyException if the value is damaged
-   */
-  public static NodeDrains parse(ByteString value) {
-    try {
-      Map<String, NodeDrain> parsed = new HashMap<>();
-      StoredDrains.parseFrom(value)
-          .getNodesMap()
-          .forEach((node, drain) -> parsed.put(node, NodeDrain.of(drain)));
-      return new NodeDrains(parsed);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the draining nodes", e);
-    }
+  private static NodeDrains of(StoredDrains stored) {
+    Map<String, NodeDrain> all = new HashMap<>();
+    stored.getNodesMap().forEach((node, drain) -> all.put(node, NodeDrain.of(drain)));
+    return new NodeDrains(all);
   }
 
-  /** Returns the value for the key-value store. */
-  public ByteString toValue() {
+  private StoredDrains stored() {
     StoredDrains.Builder stored = StoredDrains.newBuilder();
     new TreeMap<>(all).forEach((node, drain) -> stored.putNodes(node, drain.stored()));
-    return stored.build().toByteString();
+    return stored.build();
   }
 
   /** Returns the same orders with another one for a node. */

@@ -1,5 +1,7 @@
 package io.mailraft.queue.control;
 
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.stored.StoredSuspension;
 import io.mailraft.config.value.SitePattern;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import java.util.Collection;
@@ -20,7 +22,9 @@ public final class SuspendedTargets {
   public static final SuspendedTargets NONE = new SuspendedTargets(Map.of());
 
   /** Namespace in the key-value store. The keys are those of the targets. */
-  public static final String NAMESPACE = "suspensions";
+  public static final Namespace<Suspension> NAMESPACE =
+      Namespace.of("suspensions", StoredSuspension.parser(), EntryBackup.BACKUP_INCLUDED)
+          .as(Suspension::of, Suspension::toRow);
 
   private final Map<SuspensionTarget, Suspension> all;
   private final List<String> sites;

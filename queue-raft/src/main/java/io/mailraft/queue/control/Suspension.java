@@ -1,9 +1,6 @@
 package io.mailraft.queue.control;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.stored.StoredSuspension;
-import io.mailraft.queue.raft.ApplyException;
 
 /**
  * Order of an operator that stops delivery.
@@ -59,20 +56,7 @@ public record Suspension(
         row.getSite());
   }
 
-  /**
-   * Parses a value of the key-value store.
-   *
-   * @throws ApplyException if the value is damaged
-   */
-  public static Suspension parse(ByteString value) {
-    try {
-      return of(StoredSuspension.parseFrom(value));
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a suspension", e);
-    }
-  }
-
-  /** Returns the row, or the value for the key-value store. */
+  /** Returns the stored form. */
   public StoredSuspension toRow() {
     return StoredSuspension.newBuilder()
         .setAuthor(author)

@@ -16,6 +16,7 @@ import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.KeyValueStore.Updated;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -210,7 +211,7 @@ public final class AutomaticActions implements AutoCloseable {
       report(displaced.get());
     }
     long now = clock.millis();
-    Changed changed =
+    Updated<StoredAction> changed =
         change(key, current -> Optional.of(ActionTransitions.started(current, count, now)));
     changed.after().ifPresent(after -> onStarted(key, changed.before(), after));
     report(key);
@@ -276,21 +277,9 @@ public final class AutomaticActions implements AutoCloseable {
                             : action));
   }
 
-  private record Changed(Optional<StoredAction> before, Optional<StoredAction> after) {}
-
-  private Changed change(String key, UnaryOperator<Optional<StoredAction>> change)
+  private Updated<StoredAction> change(String key, UnaryOperator<Optional<StoredAction>> change)
       throws QueueException {
-    List<Changed> last = new ArrayList<>();
-    entries.update(
-        AutomaticActionState.NAMESPACE,
-        key,
-        value -> {
-          Optional<StoredAction> before = value.map(AutomaticActionState::parse);
-          Optional<StoredAction> after = change.apply(before);
-          last.add(new Changed(before, after));
-          return after.map(StoredAction::toByteString);
-        });
-    return last.getLast();
+    return entries.update(AutomaticActionState.NAMESPACE, key, change::apply);
   }
 
   /**
@@ -343,10 +332,7 @@ public final class AutomaticActions implements AutoCloseable {
    * fails in between, the next leader repeats the event.
    */
   private void report(String key) throws QueueException {
-    Optional<StoredAction> found =
-        entries
-            .get(AutomaticActionState.NAMESPACE, key)
-            .map(row -> AutomaticActionState.parse(row.value()));
+    Optional<StoredAction> found = entries.value(AutomaticActionState.NAMESPACE, key);
     if (found.isEmpty()) {
       return;
     }

@@ -1,13 +1,15 @@
 package io.mailraft.queue.operation;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.stored.StoredConfirmation;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.ClusterDocument;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +39,8 @@ public final class DocumentConfirmation {
   private static final String AUTHOR = "mailraft";
 
   private static final Logger LOG = LoggerFactory.getLogger(DocumentConfirmation.class);
-  private static final String NAMESPACE = "cluster-document";
+  private static final Namespace<StoredConfirmation> NAMESPACE =
+      Namespace.of("cluster-document", StoredConfirmation.parser(), EntryBackup.BACKUP_OMITTED);
   private static final String KEY = "confirmation";
   private static final String FALLBACK_ZONE = "default";
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
@@ -65,7 +68,7 @@ public final class DocumentConfirmation {
    */
   public record Pending(long version, long previous, long untilMillis) {}
 
-  private record Entry(StoredConfirmation stored, KeyValueTable.Row row) {
+  private record Entry(StoredConfirmation stored, Row<?> row) {
     private long untilMillis() {
       return row.writtenMillis() + stored.getWithinMillis();
     }
@@ -77,16 +80,7 @@ public final class DocumentConfirmation {
   }
 
   private Optional<Entry> entry() {
-    return entries
-        .get(NAMESPACE, KEY)
-        .map(
-            row -> {
-              try {
-                return new Entry(StoredConfirmation.parseFrom(row.value()), row);
-              } catch (InvalidProtocolBufferException e) {
-                throw new IllegalStateException("cannot parse the confirmation of a document", e);
-              }
-            });
+    return entries.get(NAMESPACE, KEY).map(row -> new Entry(row.value(), row));
   }
 
   /** Returns the confirmation for which the current version waits; empty if it waits for none. */
@@ -115,8 +109,7 @@ public final class DocumentConfirmation {
             .setYamlSha256(sha256(change.yaml()))
             .setWithinMillis(within.toMillis())
             .build();
-    long revision = entry().map(entry -> entry.row().revision()).orElse(0L);
-    if (!write(Optional.of(stored), revision)) {
+    if (!write(NAMESPACE.put(KEY, stored, entries.revision(NAMESPACE, KEY)))) {
       throw new QueueException(
           QueueException.Reason.BUSY, "another change of the cluster document is in progress");
     }
@@ -131,18 +124,13 @@ public final class DocumentConfirmation {
   public Optional<Pending> confirm() throws QueueException {
     Optional<Pending> pending = pending();
     Optional<Entry> entry = entry().filter(found -> !found.stored().getRollingBack());
-    return pending.isPresent()
-            && entry.isPresent()
-            && write(Optional.empty(), entry.get().row().revision())
+    return pending.isPresent() && entry.isPresent() && write(entry.get().row().deletion())
         ? pending
         : Optional.empty();
   }
 
-  private boolean write(Optional<StoredConfirmation> value, long revision) throws QueueException {
-    return entries.write(
-        List.of(
-            new KeyValueStore.Change(
-                NAMESPACE, KEY, value.map(StoredConfirmation::toByteString), revision)));
+  private boolean write(EntryChange change) throws QueueException {
+    return entries.write(List.of(change));
   }
 
   /** Rolls back if this node leads the control group and the deadline has passed. Never blocks. */
@@ -167,9 +155,9 @@ public final class DocumentConfirmation {
       Optional<ClusterDocument> previous = documents.version(stored.getPrevious());
       if (!found.get().concerns(present) || previous.isEmpty()) {
         // The document was not applied, or another one has replaced it since.
-        var _ = write(Optional.empty(), revision);
+        var _ = write(NAMESPACE.delete(KEY, revision));
       } else if (stored.getRollingBack()
-          || write(Optional.of(stored.toBuilder().setRollingBack(true).build()), revision)) {
+          || write(NAMESPACE.put(KEY, stored.toBuilder().setRollingBack(true).build(), revision))) {
         rollBack(present, previous.get(), Duration.ofMillis(stored.getWithinMillis()));
       }
     } catch (QueueException e) {

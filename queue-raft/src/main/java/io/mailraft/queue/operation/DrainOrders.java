@@ -13,12 +13,10 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Orders that drain nodes. A draining node gets no new claims and leads no group, but still stores
@@ -60,26 +58,24 @@ public final class DrainOrders {
     NodeRecord target = known(node);
     NodeDrain order =
         new NodeDrain(author, reason, clock.millis(), untilRestart ? target.incarnation() : 0);
-    List<String> refusals = new ArrayList<>();
-    AtomicBoolean changed = new AtomicBoolean();
-    entries.update(
-        NodeDrains.NAMESPACE,
-        NodeDrains.KEY,
-        current -> {
-          NodeDrains before = current.map(NodeDrains::parse).orElse(NodeDrains.NONE);
-          ClusterState state = stateMachine.current().with(before);
-          boolean drains = state.drains().containsKey(node);
-          refusals.clear();
-          if (!drains && !force) {
-            refusal(state, before, node, order).ifPresent(refusals::add);
-          }
-          changed.set(!drains && refusals.isEmpty());
-          return changed.get() ? Optional.of(before.with(node, order).toValue()) : current;
-        });
-    if (!refusals.isEmpty()) {
-      throw new QueueException(Reason.INVALID, refusals.getFirst());
-    }
-    return changed.get();
+    return entries
+        .update(
+            NodeDrains.NAMESPACE,
+            NodeDrains.KEY,
+            current -> {
+              NodeDrains before = current.orElse(NodeDrains.NONE);
+              ClusterState state = stateMachine.current().with(before);
+              if (state.drains().containsKey(node)) {
+                return current;
+              }
+              Optional<String> refusal =
+                  force ? Optional.empty() : refusal(state, before, node, order);
+              if (refusal.isPresent()) {
+                throw new QueueException(Reason.INVALID, refusal.get());
+              }
+              return Optional.of(before.with(node, order));
+            })
+        .changed();
   }
 
   /**
@@ -97,13 +93,11 @@ public final class DrainOrders {
           Reason.INVALID,
           "node " + node + " is being removed from the cluster, so it cannot deliver again");
     }
-    entries.update(
-        NodeDrains.NAMESPACE,
-        NodeDrains.KEY,
-        current -> {
-          NodeDrains next = current.map(NodeDrains::parse).orElse(NodeDrains.NONE).without(node);
-          return next.all().isEmpty() ? Optional.empty() : Optional.of(next.toValue());
-        });
+    var _ =
+        entries.update(
+            NodeDrains.NAMESPACE,
+            NodeDrains.KEY,
+            current -> current.map(all -> all.without(node)).filter(rest -> !rest.all().isEmpty()));
     return drained;
   }
 
@@ -123,11 +117,7 @@ public final class DrainOrders {
 
   /** Returns why mail would wait if a node did not deliver; empty if it would not. */
   Optional<String> refusal(String node) {
-    NodeDrains before =
-        entries
-            .get(NodeDrains.NAMESPACE, NodeDrains.KEY)
-            .map(row -> NodeDrains.parse(row.value()))
-            .orElse(NodeDrains.NONE);
+    NodeDrains before = entries.value(NodeDrains.NAMESPACE, NodeDrains.KEY).orElse(NodeDrains.NONE);
     return refusal(stateMachine.current().with(before), before, node, new NodeDrain("", "", 0, 0));
   }
 

@@ -1,11 +1,11 @@
 package io.mailraft.queue.operation;
 
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.ResumeZone;
 import io.mailraft.api.log.SuspendZone;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
-import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
@@ -170,22 +170,21 @@ public final class Suspensions {
               + ENDED_KEPT.toDays()
               + " days and the domains of suspended sites; suspend a zone instead");
     }
-    AtomicBoolean changed = new AtomicBoolean();
-    entries.update(
-        SuspendedTargets.NAMESPACE,
-        target.key(),
-        current -> {
-          // A domain that was suspended with its site gets the order of the operator.
-          boolean kept =
-              current
-                  .map(Suspension::parse)
-                  .filter(
-                      old -> old.isActive() && (old.site().isEmpty() || !order.site().isEmpty()))
-                  .isPresent();
-          changed.set(!kept);
-          return kept ? current : Optional.of(order.toRow().toByteString());
-        });
-    return changed.get();
+    return entries
+        .update(
+            SuspendedTargets.NAMESPACE,
+            target.key(),
+            current -> {
+              // A domain that was suspended with its site gets the order of the operator.
+              boolean kept =
+                  current
+                      .filter(
+                          old ->
+                              old.isActive() && (old.site().isEmpty() || !order.site().isEmpty()))
+                      .isPresent();
+              return kept ? current : Optional.of(order);
+            })
+        .changed();
   }
 
   /**
@@ -225,10 +224,11 @@ public final class Suspensions {
       return false;
     }
     long now = clock.millis();
-    entries.update(
-        SuspendedTargets.NAMESPACE,
-        target.key(),
-        current -> current.map(value -> end(Suspension.parse(value), now).toRow().toByteString()));
+    var _ =
+        entries.update(
+            SuspendedTargets.NAMESPACE,
+            target.key(),
+            current -> current.map(value -> end(value, now)));
     if (target.kind() == Kind.SITE) {
       tidy();
     }
@@ -298,7 +298,7 @@ public final class Suspensions {
       }
     }
     SuspendedTargets targets = stateMachine.current().targets();
-    List<KeyValueStore.Change> changes = new ArrayList<>();
+    List<EntryChange> changes = new ArrayList<>();
     List<SuspensionTarget> over = new ArrayList<>();
     for (Map.Entry<SuspensionTarget, Suspension> entry : targets.all().entrySet()) {
       Optional<Step> step = next(entry, targets, now);
@@ -317,24 +317,19 @@ public final class Suspensions {
         changes.clear();
       }
     }
-    if (changes.isEmpty() || entries.write(changes)) {
+    if (entries.write(changes)) {
       over.forEach(timeOver);
     }
   }
 
-  private Optional<KeyValueStore.Change> change(
-      SuspensionTarget target, Step step, long nowMillis) {
-    Optional<KeyValueTable.Row> row = entries.get(SuspendedTargets.NAMESPACE, target.key());
-    return row.map(
-        current ->
-            new KeyValueStore.Change(
-                SuspendedTargets.NAMESPACE,
-                target.key(),
+  private Optional<EntryChange> change(SuspensionTarget target, Step step, long nowMillis) {
+    return entries
+        .get(SuspendedTargets.NAMESPACE, target.key())
+        .map(
+            row ->
                 step == Step.FORGET
-                    ? Optional.empty()
-                    : Optional.of(
-                        end(Suspension.parse(current.value()), nowMillis).toRow().toByteString()),
-                current.revision()));
+                    ? row.deletion()
+                    : row.replacement(end(row.value(), nowMillis)));
   }
 
   private boolean order(Record record) throws QueueException {

@@ -1,15 +1,15 @@
 package io.mailraft.queue.recovery;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.backup.StoredRestore;
-import io.mailraft.api.log.EntryChange;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -25,7 +25,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
@@ -34,11 +33,9 @@ import java.util.concurrent.ExecutionException;
  * again, so that an interrupted restore can be repeated (I10).
  */
 public final class BackupRestorer {
-  static final String NAMESPACE = "backup";
+  private static final Namespace<StoredRestore> NAMESPACE =
+      Namespace.of("backup", StoredRestore.parser(), EntryBackup.BACKUP_OMITTED);
   private static final String KEY = "restore";
-
-  /** Namespaces with values that are encrypted with the key for secrets. */
-  private static final Set<String> SECRETS = Set.of("dkim-keys", "dkim-provided", "secrets");
 
   /** Tag of restored messages. */
   private static final String TAG = "restored";
@@ -47,7 +44,6 @@ public final class BackupRestorer {
   private static final String HELD_BEFORE_TAG = "restored-held";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final int WRITE_ATTEMPTS = 20;
 
   private final NodeReplicas replicas;
   private final ClusterDocuments documents;
@@ -61,15 +57,7 @@ public final class BackupRestorer {
 
   /** Returns the restore of this cluster; empty if it was not restored. */
   public Optional<StoredRestore> restore() {
-    return entries.get(NAMESPACE, KEY).map(BackupRestorer::parse);
-  }
-
-  private static StoredRestore parse(KeyValueTable.Row row) {
-    try {
-      return StoredRestore.parseFrom(row.value());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the state of the restore is damaged", e);
-    }
+    return entries.value(NAMESPACE, KEY);
   }
 
   /**
@@ -106,7 +94,7 @@ public final class BackupRestorer {
   }
 
   private void write(StoredRestore restore) throws QueueException {
-    entries.put(NAMESPACE, KEY, restore.toByteString());
+    entries.put(NAMESPACE, KEY, restore);
   }
 
   private static QueueException refused(String text) {
@@ -122,7 +110,9 @@ public final class BackupRestorer {
       return Optional.of("version " + documents.present().version() + " of the cluster document");
     }
     return List.of("accounts", "suppression").stream()
-        .filter(namespace -> !entries.list(namespace, "", "", 1).isEmpty())
+        .filter(
+            namespace ->
+                KeyValueTable.hasEntries(replicas.controlClient().group().view(), namespace))
         .findFirst()
         .map(namespace -> namespace.equals("accounts") ? namespace : "a suppression list");
   }
@@ -166,11 +156,12 @@ public final class BackupRestorer {
       throws QueueException {
     switch (change.getKindCase()) {
       case WRITE_ENTRIES ->
-          writeEntries(
+          entries.overwrite(
               change.getWriteEntries().getChangesList().stream()
                   .filter(
                       entry ->
-                          !restore.getWithoutSecrets() || !SECRETS.contains(entry.getNamespace()))
+                          !restore.getWithoutSecrets()
+                              || entry.getBackup() != EntryBackup.BACKUP_SECRET)
                   .toList());
       case SET_DOCUMENT, SUSPEND_ZONE -> check(replicas.controlClient().decide(change, TIMEOUT));
       case STORE_CHUNK -> pending.add(submit(change.getStoreChunk().getId(), change));
@@ -233,26 +224,5 @@ public final class BackupRestorer {
     }
     held.getEnvelopeBuilder().addTags(heldBefore ? HELD_BEFORE_TAG : TAG);
     return held.build();
-  }
-
-  /** Writes entries, whatever their current values are. */
-  private void writeEntries(List<EntryChange> changes) throws QueueException {
-    for (int attempt = 0; attempt < WRITE_ATTEMPTS; attempt++) {
-      if (changes.isEmpty() || entries.write(changes.stream().map(this::overwrite).toList())) {
-        return;
-      }
-    }
-    throw new QueueException(Reason.BUSY, "entries change too often; repeat the restore");
-  }
-
-  private KeyValueStore.Change overwrite(EntryChange entry) {
-    ByteString value = entry.getValue();
-    long revision =
-        entries
-            .get(entry.getNamespace(), entry.getKey())
-            .map(KeyValueTable.Row::revision)
-            .orElse(0L);
-    return new KeyValueStore.Change(
-        entry.getNamespace(), entry.getKey(), Optional.of(value), revision);
   }
 }

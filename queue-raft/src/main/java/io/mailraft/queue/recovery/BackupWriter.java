@@ -1,6 +1,7 @@
 package io.mailraft.queue.recovery;
 
 import io.mailraft.api.backup.BackupEnd;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.SetDocument;
@@ -12,14 +13,12 @@ import io.mailraft.queue.control.DocumentHistory;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.replica.NodeReplicas;
-import io.mailraft.queue.replica.WebhookPositions;
 import io.mailraft.queue.shard.OpenMessages;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.store.Store;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Writer of the replicated state of the cluster as log records that create this state again.
@@ -28,26 +27,6 @@ import java.util.Set;
  * groups, so that the database can delete the content of delivered mail meanwhile.
  */
 public final class BackupWriter {
-  /**
-   * Namespaces of the key-value store that refer to the nodes or logs of this cluster, and logins
-   * to the console, which a restore must not make valid again.
-   */
-  private static final Set<String> OMITTED =
-      Set.of(
-          "authority",
-          "cluster-document",
-          "console-logins",
-          "console-sessions",
-          "helo-names",
-          "http",
-          "join-tokens",
-          "key-rotation",
-          "nodes",
-          "queue-orders",
-          "quota-events",
-          BackupRestorer.NAMESPACE,
-          "secrets-keys",
-          WebhookPositions.NAMESPACE);
 
   private static final long ENTRIES_BYTES = 256 << 10;
   private static final int MESSAGES = 100;
@@ -126,7 +105,7 @@ public final class BackupWriter {
     List<EntryChange> page = KeyValueTable.export(state, Optional.empty(), ENTRIES_BYTES);
     while (!page.isEmpty()) {
       List<EntryChange> kept =
-          page.stream().filter(entry -> !OMITTED.contains(entry.getNamespace())).toList();
+          page.stream().filter(entry -> entry.getBackup() != EntryBackup.BACKUP_OMITTED).toList();
       if (!kept.isEmpty()) {
         output.add(
             Record.newBuilder()

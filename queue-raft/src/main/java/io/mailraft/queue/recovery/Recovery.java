@@ -7,7 +7,6 @@ import io.mailraft.api.log.WriteEntries;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.KeyValueTable;
-import io.mailraft.queue.control.NodeDrains;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.host.RaftRecovery;
@@ -207,7 +206,11 @@ public final class Recovery implements AutoCloseable {
     MemberList next = members.continuedBy(node, clock.millis());
     int number = control.current().node(node).map(NodeRecord::number).orElse(-1);
     Map<String, List<Record>> last = new TreeMap<>();
-    last.put("control", new ArrayList<>(List.of(write(next))));
+    last.put(
+        "control",
+        new ArrayList<>(
+            List.of(
+                write(ControlStateMachine.MEMBERS.put(ControlStateMachine.MEMBERS_KEY, next, 0)))));
     if (suspend) {
       zones().forEach(zone -> last.get("control").add(suspension(zone, author)));
     }
@@ -217,22 +220,12 @@ public final class Recovery implements AutoCloseable {
     return storage.complete(next, group -> last.getOrDefault(group, List.of()));
   }
 
-  private Record write(MemberList next) {
-    long revision =
-        KeyValueTable.get(
-                storage.view("control"), NodeDrains.NAMESPACE, ControlStateMachine.MEMBERS_KEY)
-            .map(KeyValueTable.Row::revision)
-            .orElse(0L);
+  private Record write(EntryChange change) {
     return Record.newBuilder()
         .setWriteEntries(
             WriteEntries.newBuilder()
                 .setToken(ThreadLocalRandom.current().nextLong())
-                .addChanges(
-                    EntryChange.newBuilder()
-                        .setNamespace(NodeDrains.NAMESPACE)
-                        .setKey(ControlStateMachine.MEMBERS_KEY)
-                        .setValue(next.stored().toByteString())
-                        .setRevision(revision)))
+                .addChanges(KeyValueTable.overwriting(storage.view("control"), change)))
         .build();
   }
 

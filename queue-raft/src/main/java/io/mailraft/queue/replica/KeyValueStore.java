@@ -1,24 +1,29 @@
 package io.mailraft.queue.replica;
 
-import com.google.protobuf.ByteString;
+import com.google.common.collect.Iterators;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.store.ReadView;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Replicated key-value store in the control group, for small state of the cluster that changes
- * rarely (I10).
+ * rarely (I10). Each entry belongs to a {@link Namespace}.
  *
  * <p>Reads use the replica of this node and block only for its database. They can be older than
  * writes of other nodes. Writes block until they are committed and this node has applied them.
@@ -37,8 +42,11 @@ public final class KeyValueStore {
   /** Long enough for an election, and shorter than the timeout of the operator's command. */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
-  /** Attempts of {@link #update} while other writers change the same entry. */
+  /** Attempts of {@link #commit} while other writers change the same entries. */
   private static final int ATTEMPTS = 20;
+
+  /** Deletions in one write of {@link #deleteUnchanged}. */
+  private static final int DELETIONS_MAX = 500;
 
   private static final TextForm NAMESPACE = TextForm.of("a-z0-9-", 1, 64);
 
@@ -50,28 +58,33 @@ public final class KeyValueStore {
     this.stateMachine = stateMachine;
   }
 
-  /**
-   * Change of one entry. The conditions of all changes of a write are checked together.
-   *
-   * @param value new value; empty deletes the entry
-   * @param revision revision that the entry must have; 0: the entry must not exist
-   */
-  public record Change(String namespace, String key, Optional<ByteString> value, long revision) {}
-
   /** Returns the entry with a key. */
-  public Optional<KeyValueTable.Row> get(String namespace, String key) {
-    return KeyValueTable.get(client.group().view(), namespace, key);
+  public <T> Optional<Row<T>> get(Namespace<T> namespace, String key) {
+    return namespace.get(client.group().view(), key);
   }
 
   /**
-   * Returns entries in the order of their keys, compared as UTF-8 bytes.
+   * Returns the value of the entry with a key.
    *
-   * @param prefix only keys that begin with this text
-   * @param after only keys after this one; empty: from the first one
-   * @param limit maximum number of entries, at least 1
+   * @throws UnreadableEntryException if the value is damaged
    */
-  public List<KeyValueTable.Row> list(String namespace, String prefix, String after, int limit) {
-    return KeyValueTable.list(client.group().view(), namespace, prefix, after, limit);
+  public <T> Optional<T> value(Namespace<T> namespace, String key) {
+    return get(namespace, key).map(Row::value);
+  }
+
+  /** Returns the revision of the entry with a key; 0 if there is none. */
+  public long revision(Namespace<?> namespace, String key) {
+    return get(namespace, key).map(Row::revision).orElse(0L);
+  }
+
+  /** Returns a page of entries, as {@link Namespace#list} describes. */
+  public <T> List<Row<T>> list(Namespace<T> namespace, String prefix, String after, int limit) {
+    return namespace.list(client.group().view(), prefix, after, limit);
+  }
+
+  /** Returns all entries after a key, as {@link Namespace#all} describes. */
+  public <T> Stream<Row<T>> all(Namespace<T> namespace, String after) {
+    return namespace.all(client.group().view(), after);
   }
 
   /**
@@ -83,24 +96,28 @@ public final class KeyValueStore {
    *     still be applied later; or if a node of the cluster is too old
    * @throws IllegalArgumentException if a key or value is too long
    */
-  public boolean write(List<Change> changes) throws QueueException {
-    WriteEntries.Builder record =
-        WriteEntries.newBuilder().setToken(ThreadLocalRandom.current().nextLong());
-    for (Change change : changes) {
-      record.addChanges(
-          EntryChange.newBuilder()
-              .setNamespace(change.namespace())
-              .setKey(change.key())
-              .setValue(change.value().orElse(ByteString.EMPTY))
-              .setDelete(change.value().isEmpty())
-              .setRevision(change.revision()));
-    }
-    WriteEntries write = record.build();
+  public boolean write(List<EntryChange> changes) throws QueueException {
+    return changes.isEmpty() || propose(changes);
+  }
+
+  /**
+   * Waits until the replica of this node has all that was committed before.
+   *
+   * @throws QueueException as for {@link #write}
+   */
+  public void catchUp() throws QueueException {
+    var _ = propose(List.of());
+  }
+
+  private boolean propose(List<EntryChange> changes) throws QueueException {
+    WriteEntries write =
+        WriteEntries.newBuilder()
+            .setToken(ThreadLocalRandom.current().nextLong())
+            .addAllChanges(changes)
+            .build();
     check(write);
-    return switch (client.decide(Record.newBuilder().setWriteEntries(write).build(), TIMEOUT)) {
-      case ApplyResult.Accepted _ -> true;
-      case ApplyResult.Refused _ -> false;
-    };
+    return client.decide(Record.newBuilder().setWriteEntries(write).build(), TIMEOUT)
+        instanceof ApplyResult.Accepted;
   }
 
   /**
@@ -130,50 +147,127 @@ public final class KeyValueStore {
   }
 
   /**
-   * Replaces the value of an entry by a function of the current value. The function is called again
-   * if another writer changes the entry at the same time.
+   * Computation of changes from the current entries.
    *
-   * @param change returns the new value, or empty to delete the entry; gets an empty value if there
-   *     is no entry
-   * @throws QueueException as for {@link #write}
+   * @param <E> exception that refuses the write
    */
-  public void update(String namespace, String key, UnaryOperator<Optional<ByteString>> change)
-      throws QueueException {
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      Optional<KeyValueTable.Row> current = get(namespace, key);
-      Optional<ByteString> value = current.map(KeyValueTable.Row::value);
-      Optional<ByteString> next = change.apply(value);
-      if (next.equals(value)
-          || write(
-              List.of(
-                  new Change(
-                      namespace,
-                      key,
-                      next,
-                      current.map(KeyValueTable.Row::revision).orElse(0L))))) {
-        return;
-      }
-    }
-    throw new QueueException(
-        Reason.BUSY, "entry " + key + " of " + namespace + " changes too often; try again");
-  }
-
-  /** Writes an entry, whatever its current value is. */
-  public void put(String namespace, String key, ByteString value) throws QueueException {
-    update(namespace, key, current -> Optional.of(value));
-  }
-
-  /** Deletes an entry. Has no effect if there is none. */
-  public void delete(String namespace, String key) throws QueueException {
-    update(namespace, key, current -> Optional.empty());
+  @FunctionalInterface
+  public interface Attempt<E extends Exception> {
+    /** Returns the changes; none if there is nothing to write. */
+    List<EntryChange> changes() throws E;
   }
 
   /**
-   * Adds a listener for changes that this node has applied. The listener is called on the apply
-   * thread and must not block.
+   * Computes changes and writes them. Repeats both while other writers change the same entries.
+   *
+   * @throws QueueException as for {@link #write}, or if the entries change too often
    */
-  public void onChange(KeyValueTable.Listener listener) {
-    stateMachine.onEntries(listener);
+  public <E extends Exception> void commit(Attempt<E> attempt) throws E, QueueException {
+    for (int count = 1; ; count++) {
+      List<EntryChange> changes = attempt.changes();
+      if (write(changes)) {
+        return;
+      }
+      if (count == ATTEMPTS) {
+        throw new QueueException(
+            Reason.BUSY,
+            "entries of " + changes.getFirst().getNamespace() + " change too often; try again");
+      }
+    }
+  }
+
+  /**
+   * Change of a value.
+   *
+   * @param <E> exception that refuses the change
+   */
+  @FunctionalInterface
+  public interface Edit<T, E extends Exception> {
+    /** Returns the next value. An empty value stands for a missing entry. */
+    Optional<T> apply(Optional<T> current) throws E;
+  }
+
+  /** Values of an entry before and after {@link #update}; empty if the entry is missing. */
+  public record Updated<T>(Optional<T> before, Optional<T> after) {
+    /** Returns whether the entry was written or deleted. */
+    public boolean changed() {
+      return !before.equals(after);
+    }
+  }
+
+  /**
+   * Replaces the value of an entry by a function of the current value, which can be called several
+   * times. Writes nothing if the value stays the same in the replica of this node.
+   *
+   * @throws QueueException as for {@link #commit}
+   * @throws UnreadableEntryException if the current value is damaged
+   */
+  public <T, E extends Exception> Updated<T> update(
+      Namespace<T> namespace, String key, Edit<T, E> edit) throws E, QueueException {
+    List<Updated<T>> attempts = new ArrayList<>();
+    this.<E>commit(
+        () -> {
+          Optional<Row<T>> row = get(namespace, key);
+          Optional<T> before = row.map(Row::value);
+          Optional<T> after = edit.apply(before);
+          attempts.add(new Updated<>(before, after));
+          long revision = row.map(Row::revision).orElse(0L);
+          return after.equals(before)
+              ? List.of()
+              : List.of(
+                  after.isPresent()
+                      ? namespace.put(key, after.get(), revision)
+                      : namespace.delete(key, revision));
+        });
+    return attempts.getLast();
+  }
+
+  /**
+   * Writes an entry, unless the replica of this node has the same value.
+   *
+   * @throws QueueException as for {@link #commit}
+   */
+  public <T> void put(Namespace<T> namespace, String key, T value) throws QueueException {
+    EntryChange change = namespace.put(key, value, 0);
+    if (get(namespace, key).filter(row -> row.bytes().equals(change.getValue())).isEmpty()) {
+      overwrite(List.of(change));
+    }
+  }
+
+  /**
+   * Writes changes, whatever the revisions of their entries are.
+   *
+   * @throws QueueException as for {@link #commit}
+   */
+  public void overwrite(List<EntryChange> changes) throws QueueException {
+    ReadView view = client.group().view();
+    commit(() -> changes.stream().map(change -> KeyValueTable.overwriting(view, change)).toList());
+  }
+
+  /** Deletes an entry. Has no effect if there is none. */
+  public void delete(Namespace<?> namespace, String key) throws QueueException {
+    commit(() -> get(namespace, key).map(Row::deletion).stream().toList());
+  }
+
+  /**
+   * Writes any number of deletions, in parts. A part is skipped if one of its entries was changed
+   * meanwhile, so this method suits cleanups that are repeated.
+   *
+   * @throws QueueException as for {@link #write}
+   */
+  public void deleteUnchanged(Stream<EntryChange> deletions) throws QueueException {
+    Iterator<List<EntryChange>> parts = Iterators.partition(deletions.iterator(), DELETIONS_MAX);
+    while (parts.hasNext()) {
+      var _ = write(parts.next());
+    }
+  }
+
+  /**
+   * Adds a listener for changes of a namespace that this node has applied. The listener is called
+   * on the apply thread and must not block.
+   */
+  public void onChange(Namespace<?> namespace, KeyValueTable.Listener listener) {
+    stateMachine.onEntries(namespace, listener);
   }
 
   /**

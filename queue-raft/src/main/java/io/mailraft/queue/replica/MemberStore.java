@@ -1,14 +1,11 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.queue.control.ControlStateMachine;
-import io.mailraft.queue.control.NodeDrains;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -71,33 +68,19 @@ public final class MemberStore {
    * @return whether the list has changed
    */
   public boolean changeList(ListChange change) throws QueueException {
-    Collection<QueueException> refusals = new ArrayList<>();
-    boolean[] changed = {false};
-    entries.update(
-        NodeDrains.NAMESPACE,
-        ControlStateMachine.MEMBERS_KEY,
-        value -> {
-          refusals.clear();
-          changed[0] = false;
-          MemberList list = value.map(MemberList::parse).orElseGet(current::list);
-          try {
-            MemberList next = change.apply(list);
-            if (next.version() == list.version()) {
-              return value;
-            }
-            changed[0] = true;
-            int shards = Math.max(replicas.shards().size(), next.shards());
-            return Optional.of(
-                next.placed(list, ShardFactory.groups(shards)).stored().toByteString());
-          } catch (QueueException e) {
-            refusals.add(e);
-            return value;
-          }
-        });
-    for (QueueException refusal : refusals) {
-      throw refusal;
-    }
-    return changed[0];
+    return entries
+        .update(
+            ControlStateMachine.MEMBERS,
+            ControlStateMachine.MEMBERS_KEY,
+            stored -> {
+              MemberList list = stored.orElseGet(current::list);
+              MemberList next = change.apply(list);
+              int shards = Math.max(replicas.shards().size(), next.shards());
+              return next.version() == list.version()
+                  ? stored
+                  : Optional.of(next.placed(list, ShardFactory.groups(shards)));
+            })
+        .changed();
   }
 
   /**

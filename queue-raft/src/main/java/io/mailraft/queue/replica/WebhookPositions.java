@@ -1,12 +1,11 @@
 package io.mailraft.queue.replica;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.hook.Webhooks;
-import io.mailraft.queue.control.KeyValueTable;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.UnreadEvents;
 import io.mailraft.queue.store.ReadView;
@@ -19,18 +18,10 @@ import java.util.Optional;
  */
 public final class WebhookPositions {
   /** Namespace of the key-value store with a {@link StoredWebhook} for each endpoint. */
-  public static final String NAMESPACE = "webhooks";
+  public static final Namespace<StoredWebhook> NAMESPACE =
+      Namespace.of("webhooks", StoredWebhook.parser(), EntryBackup.BACKUP_OMITTED);
 
   private WebhookPositions() {}
-
-  /** Parses the state of an endpoint. */
-  public static StoredWebhook parse(ByteString value) {
-    try {
-      return StoredWebhook.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the state of a webhook", e);
-    }
-  }
 
   /**
    * Returns whether an endpoint is disabled. A new URL in the cluster document enables the endpoint
@@ -50,8 +41,9 @@ public final class WebhookPositions {
     return webhooks.endpoints().values().stream()
         .flatMap(
             endpoint ->
-                KeyValueTable.get(control, NAMESPACE, endpoint.name())
-                    .map(row -> parse(row.value()))
+                NAMESPACE
+                    .get(control, endpoint.name())
+                    .map(Row::value)
                     .filter(state -> !isDisabled(endpoint, state))
                     .map(state -> EventCursor.parse(state.getCursor()).of(shard))
                     .stream())

@@ -1,21 +1,19 @@
 package io.mailraft.queue.selection;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.orders.StoredOrder;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /** Replicated orders on selections, by id (I10). Thread-safe. */
 final class OrderStore {
-  static final String NAMESPACE = "queue-orders";
-
-  private static final int PAGE = 100;
+  static final Namespace<StoredOrder> NAMESPACE =
+      Namespace.of("queue-orders", StoredOrder.parser(), EntryBackup.BACKUP_OMITTED);
 
   private final KeyValueStore entries;
 
@@ -24,22 +22,16 @@ final class OrderStore {
   }
 
   Optional<StoredOrder> find(String id) {
-    return entries.get(NAMESPACE, id).map(row -> parse(row.value()));
+    return entries.value(NAMESPACE, id);
   }
 
   /** Returns all orders by id, which is the order of their creation. */
   List<StoredOrder> all() {
-    List<StoredOrder> all = new ArrayList<>();
-    List<KeyValueTable.Row> page = entries.list(NAMESPACE, "", "", PAGE);
-    while (!page.isEmpty()) {
-      page.forEach(row -> all.add(parse(row.value())));
-      page = entries.list(NAMESPACE, "", page.getLast().key(), PAGE);
-    }
-    return all;
+    return entries.all(NAMESPACE, "").map(Row::value).toList();
   }
 
   void put(StoredOrder order) throws QueueException {
-    entries.put(NAMESPACE, order.getOrder().getId(), order.toByteString());
+    entries.put(NAMESPACE, order.getOrder().getId(), order);
   }
 
   void delete(String id) throws QueueException {
@@ -53,29 +45,6 @@ final class OrderStore {
    * @return the new order; empty if there is none with this id
    */
   Optional<StoredOrder> update(String id, UnaryOperator<StoredOrder> change) throws QueueException {
-    List<StoredOrder> result = new ArrayList<>(1);
-    entries.update(
-        NAMESPACE,
-        id,
-        current -> {
-          result.clear();
-          Optional<ByteString> next =
-              current.map(
-                  value -> {
-                    StoredOrder changed = change.apply(parse(value));
-                    result.add(changed);
-                    return changed.toByteString();
-                  });
-          return next;
-        });
-    return result.stream().findFirst();
-  }
-
-  private static StoredOrder parse(ByteString value) {
-    try {
-      return StoredOrder.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot parse an order on a selection", e);
-    }
+    return entries.update(NAMESPACE, id, current -> current.map(change)).after();
   }
 }

@@ -83,14 +83,12 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
     this.shards = shards;
     this.proposer = proposer;
     this.clock = clock;
-    entries.onChange(this);
+    entries.onChange(OrderStore.NAMESPACE, this);
   }
 
   @Override
-  public void onChange(String namespace, List<String> keys) {
-    if (namespace.equals(OrderStore.NAMESPACE)) {
-      changed.set(true);
-    }
+  public void onChange(List<String> keys) {
+    changed.set(true);
   }
 
   @Override

@@ -52,12 +52,8 @@ final class RemovedNodesTest {
   private void set(String name, Member.State state) {
     members =
         members.with(new Member(name, new HostPort("192.0.2.1", 7100), state, 0, "", Set.of()));
-    EntryChange.Builder change =
-        EntryChange.newBuilder()
-            .setNamespace(NodeDrains.NAMESPACE)
-            .setKey(ControlStateMachine.MEMBERS_KEY)
-            .setValue(members.stored().toByteString())
-            .setRevision(revision);
+    EntryChange change =
+        ControlStateMachine.MEMBERS.put(ControlStateMachine.MEMBERS_KEY, members, revision);
     WriteEntries.Builder write = WriteEntries.newBuilder().setToken(index).addChanges(change);
     assertThat(apply(Record.newBuilder().setWriteEntries(write)))
         .isInstanceOf(ApplyResult.Accepted.class);

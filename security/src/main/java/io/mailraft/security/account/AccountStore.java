@@ -1,7 +1,5 @@
 package io.mailraft.security.account;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
@@ -9,15 +7,17 @@ import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.api.credentials.StoredUse;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.delivery.compute.ComputePool;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import io.mailraft.security.account.AccountException.Reason;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -38,7 +38,8 @@ import java.util.stream.Stream;
  * nodes follow within a second. Thread-safe.
  */
 public final class AccountStore {
-  static final String USE = "account-use";
+  static final Namespace<StoredUse> USE =
+      Namespace.of("account-use", StoredUse.parser(), EntryBackup.BACKUP_INCLUDED);
 
   /** Maximum number of accounts in one page. */
   public static final int PAGE_MAX = 1000;
@@ -52,9 +53,6 @@ public final class AccountStore {
   private static final int WRITE_ACCOUNTS_MAX = 500;
 
   private static final int WRITE_BYTES_MAX = KeyValueStore.WRITE_MAX / 2;
-
-  /** Attempts while other writers change the same account. */
-  private static final int ATTEMPTS = 20;
 
   private final KeyValueStore entries;
   private final ClusterAccounts accounts;
@@ -89,7 +87,8 @@ public final class AccountStore {
    * @param after last name of the previous page; empty for the first page
    */
   public Page list(String after) {
-    List<KeyValueTable.Row> rows = entries.list(ClusterAccounts.NAMESPACE, "", after, PAGE_MAX + 1);
+    List<Row<StoredAccount>> rows =
+        entries.list(ClusterAccounts.NAMESPACE, "", after, PAGE_MAX + 1);
     return new Page(rows.stream().limit(PAGE_MAX).map(this::info).toList(), rows.size() > PAGE_MAX);
   }
 
@@ -102,7 +101,7 @@ public final class AccountStore {
     return info(row(name).orElseThrow(() -> unknown(name)));
   }
 
-  private Optional<KeyValueTable.Row> row(String name) {
+  private Optional<Row<StoredAccount>> row(String name) {
     return Credentials.isName(name)
         ? entries.get(ClusterAccounts.NAMESPACE, name)
         : Optional.empty();
@@ -117,8 +116,8 @@ public final class AccountStore {
   }
 
   /** Returns an account with the times of its last logins. */
-  private AccountInfo info(KeyValueTable.Row row) {
-    StoredAccount stored = ClusterAccount.parse(row);
+  private AccountInfo info(Row<StoredAccount> row) {
+    StoredAccount stored = row.value();
     StoredUse use = use(row.key(), stored.getInfo().getCreatedMillis());
     AccountInfo.Builder info =
         stored.getInfo().toBuilder()
@@ -132,19 +131,10 @@ public final class AccountStore {
 
   private StoredUse use(String name, long createdMillis) {
     return entries
-        .get(USE, name)
-        .map(AccountStore::use)
+        .value(USE, name)
         // The entry can belong to a removed account with the same name.
         .filter(use -> use.getLastMillis() >= createdMillis)
         .orElse(StoredUse.getDefaultInstance());
-  }
-
-  static StoredUse use(KeyValueTable.Row row) {
-    try {
-      return StoredUse.parseFrom(row.value());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot parse the last logins of an account", e);
-    }
   }
 
   /** Change of a stored account. */
@@ -158,29 +148,18 @@ public final class AccountStore {
   }
 
   private void edit(String name, Edit edit) throws AccountException, QueueException {
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      Optional<KeyValueTable.Row> row = row(name);
-      StoredAccount next = edit.apply(row.map(ClusterAccount::parse));
-      if (next.getSerializedSize() > KeyValueStore.VALUE_MAX) {
-        throw invalid("the account has too many limits and keys");
-      }
-      Change change =
-          new Change(
-              ClusterAccounts.NAMESPACE,
-              name,
-              Optional.of(next.toByteString()),
-              row.map(KeyValueTable.Row::revision).orElse(0L));
-      if (entries.write(List.of(change))) {
-        accounts.awaitChanges(List.of(name));
-        return;
-      }
-    }
-    throw busy();
-  }
-
-  private static QueueException busy() {
-    return new QueueException(
-        QueueException.Reason.BUSY, "the account changes too often; try again");
+    // Also writes an unchanged value, because the replica of this node can be behind.
+    entries.commit(
+        () -> {
+          Optional<Row<StoredAccount>> row = row(name);
+          StoredAccount next = edit.apply(row.map(Row::value));
+          if (next.getSerializedSize() > KeyValueStore.VALUE_MAX) {
+            throw invalid("the account has too many limits and keys");
+          }
+          return List.of(
+              ClusterAccounts.NAMESPACE.put(name, next, row.map(Row::revision).orElse(0L)));
+        });
+    accounts.awaitChanges(List.of(name));
   }
 
   private static AccountException invalid(String problem) {
@@ -358,19 +337,14 @@ public final class AccountStore {
    * @throws QueueException if the result is unknown after a timeout
    */
   public void remove(String name) throws AccountException, QueueException {
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      KeyValueTable.Row row = row(name).orElseThrow(() -> unknown(name));
-      List<Change> changes = new ArrayList<>();
-      changes.add(new Change(ClusterAccounts.NAMESPACE, name, Optional.empty(), row.revision()));
-      entries
-          .get(USE, name)
-          .ifPresent(use -> changes.add(new Change(USE, name, Optional.empty(), use.revision())));
-      if (entries.write(changes)) {
-        accounts.awaitChanges(List.of(name));
-        return;
-      }
-    }
-    throw busy();
+    entries.commit(
+        () -> {
+          List<EntryChange> changes = new ArrayList<>();
+          changes.add(row(name).orElseThrow(() -> unknown(name)).deletion());
+          entries.get(USE, name).ifPresent(use -> changes.add(use.deletion()));
+          return changes;
+        });
+    accounts.awaitChanges(List.of(name));
   }
 
   /**
@@ -468,11 +442,11 @@ public final class AccountStore {
     }
     checkCount((int) read.keySet().stream().filter(name -> row(name).isEmpty()).count());
     List<String> existing = new ArrayList<>();
-    Map<String, ByteString> batch = new LinkedHashMap<>();
+    Map<String, StoredAccount> batch = new LinkedHashMap<>();
     int added = 0;
     int bytes = 0;
     for (Map.Entry<String, StoredAccount> account : read.entrySet()) {
-      batch.put(account.getKey(), account.getValue().toByteString());
+      batch.put(account.getKey(), account.getValue());
       bytes += account.getValue().getSerializedSize();
       if (batch.size() == WRITE_ACCOUNTS_MAX || bytes >= WRITE_BYTES_MAX) {
         added += add(batch, existing);
@@ -502,22 +476,20 @@ public final class AccountStore {
         .build();
   }
 
-  private int add(Map<String, ByteString> batch, List<String> existing) throws QueueException {
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      for (String name : List.copyOf(batch.keySet())) {
-        if (row(name).isPresent()) {
-          batch.remove(name);
-          existing.add(name);
-        }
-      }
-      List<Change> changes = new ArrayList<>(batch.size());
-      batch.forEach(
-          (name, value) ->
-              changes.add(new Change(ClusterAccounts.NAMESPACE, name, Optional.of(value), 0)));
-      if (changes.isEmpty() || entries.write(changes)) {
-        return changes.size();
-      }
-    }
-    throw busy();
+  private int add(Map<String, StoredAccount> batch, List<String> existing) throws QueueException {
+    entries.commit(
+        () -> {
+          List<EntryChange> changes = new ArrayList<>(batch.size());
+          for (String name : List.copyOf(batch.keySet())) {
+            if (row(name).isPresent()) {
+              batch.remove(name);
+              existing.add(name);
+            }
+          }
+          batch.forEach(
+              (name, account) -> changes.add(ClusterAccounts.NAMESPACE.put(name, account, 0)));
+          return changes;
+        });
+    return batch.size();
   }
 }

@@ -1,7 +1,6 @@
 package io.mailraft.security.account;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.Role;
@@ -9,7 +8,7 @@ import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace.Row;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,9 +43,10 @@ public record ClusterAccount(
    *
    * @throws IllegalArgumentException if this version does not support a limit of the account. Then
    *     nobody can use the account on this node, because the limit cannot be enforced.
+   * @throws UnreadableEntryException if the row is damaged
    */
-  static ClusterAccount of(KeyValueTable.Row row) {
-    StoredAccount stored = parse(row);
+  static ClusterAccount of(Row<StoredAccount> row) {
+    StoredAccount stored = row.value();
     AccountInfo info = stored.getInfo();
     AccountLimits limits =
         new AccountLimits(
@@ -83,20 +83,12 @@ public record ClusterAccount(
   }
 
   /** Returns an account that nobody can use, also if the users file has one with its name. */
-  static ClusterAccount disabled(KeyValueTable.Row row) {
+  static ClusterAccount disabled(Row<StoredAccount> row) {
     return new ClusterAccount(
         new Account(row.key(), false, Set.of(), AccountLimits.NONE, KEY),
         Optional.empty(),
         Map.of(),
         row.revision());
-  }
-
-  static StoredAccount parse(KeyValueTable.Row row) {
-    try {
-      return StoredAccount.parseFrom(row.value());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("cannot parse the account", e);
-    }
   }
 
   /** Returns the rights of a key, which never exceed those of its account. */

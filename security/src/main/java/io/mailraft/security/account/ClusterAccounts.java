@@ -1,6 +1,11 @@
 package io.mailraft.security.account;
 
+import io.mailraft.api.credentials.StoredAccount;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.security.MessageDigest;
 import java.util.Collection;
@@ -31,9 +36,10 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   /** Maximum number of accounts. With short lists of limits, each uses about 1 KiB of memory. */
   static final int ACCOUNTS_MAX = 50_000;
 
-  static final String NAMESPACE = "accounts";
+  static final Namespace<StoredAccount> NAMESPACE =
+      Namespace.of("accounts", StoredAccount.parser(), EntryBackup.BACKUP_INCLUDED);
   private static final Logger LOG = LoggerFactory.getLogger(ClusterAccounts.class);
-  private static final int PAGE = 1000;
+
   private static final int RETRY_MILLIS = 200;
 
   /** Empty in a copy without a cluster. */
@@ -107,16 +113,14 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
 
   /** Starts to read the accounts. The queue must have been started. */
   public void start() {
-    entries().onChange(this);
+    entries().onChange(NAMESPACE, this);
     schedule();
   }
 
   @Override
-  public void onChange(String namespace, List<String> keys) {
-    if (namespace.equals(NAMESPACE)) {
-      changed.addAll(keys);
-      schedule();
-    }
+  public void onChange(List<String> keys) {
+    changed.addAll(keys);
+    schedule();
   }
 
   @Override
@@ -156,7 +160,7 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
       Map<String, ClusterAccount> accounts =
           new HashMap<>(all ? Map.of() : current.map(Accounts::byName).orElse(Map.of()));
       if (all) {
-        readAll(accounts);
+        entries().all(NAMESPACE, "").forEach(row -> add(accounts, row));
       } else {
         for (String name : names) {
           accounts.remove(name);
@@ -174,20 +178,10 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
     }
   }
 
-  private void readAll(Map<String, ClusterAccount> accounts) {
-    String last = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = entries().list(NAMESPACE, "", last, PAGE);
-      page.forEach(row -> add(accounts, row));
-      last = page.isEmpty() ? last : page.getLast().key();
-    } while (page.size() == PAGE);
-  }
-
-  private static void add(Map<String, ClusterAccount> accounts, KeyValueTable.Row row) {
+  private static void add(Map<String, ClusterAccount> accounts, Row<StoredAccount> row) {
     try {
       accounts.put(row.key(), ClusterAccount.of(row));
-    } catch (IllegalArgumentException e) {
+    } catch (IllegalArgumentException | UnreadableEntryException e) {
       LOG.error("account disabled on this node account=\"{}\": {}", row.key(), e.getMessage());
       accounts.put(row.key(), ClusterAccount.disabled(row));
     }

@@ -3,10 +3,10 @@ package io.mailraft.security.account;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.api.credentials.StoredUse;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -87,11 +87,11 @@ public final class LastLogins implements AutoCloseable {
       Login login = waiting.remove();
       credentials.computeIfAbsent(login.account(), _ -> new HashSet<>()).add(login.credential());
     }
-    List<Change> changes = new ArrayList<>();
+    List<EntryChange> changes = new ArrayList<>();
     try {
       credentials.forEach((name, used) -> change(name, used).ifPresent(changes::add));
       // If another node has written one of them just now, the next logins are written in an hour.
-      if (!changes.isEmpty() && !entries.write(changes)) {
+      if (!entries.write(changes)) {
         LOG.debug("last logins not written: another node has changed them");
       }
     } catch (QueueException | RuntimeException e) {
@@ -99,13 +99,13 @@ public final class LastLogins implements AutoCloseable {
     }
   }
 
-  private Optional<Change> change(String name, Set<String> credentials) {
+  private Optional<EntryChange> change(String name, Set<String> credentials) {
     Optional<ClusterAccount> account = accounts.find(name);
     if (account.isEmpty()) {
       return Optional.empty();
     }
-    Optional<KeyValueTable.Row> row = entries.get(AccountStore.USE, name);
-    StoredUse before = row.map(AccountStore::use).orElse(StoredUse.getDefaultInstance());
+    Optional<Row<StoredUse>> row = entries.get(AccountStore.USE, name);
+    StoredUse before = row.map(Row::value).orElse(StoredUse.getDefaultInstance());
     long now = clock.millis();
     StoredUse.Builder next = StoredUse.newBuilder().setLastMillis(now);
     boolean isOutdated = now - before.getLastMillis() >= INTERVAL.toMillis();
@@ -120,12 +120,7 @@ public final class LastLogins implements AutoCloseable {
       }
     }
     return isOutdated
-        ? Optional.of(
-            new Change(
-                AccountStore.USE,
-                name,
-                Optional.of(next.build().toByteString()),
-                row.map(KeyValueTable.Row::revision).orElse(0L)))
+        ? Optional.of(AccountStore.USE.put(name, next.build(), row.map(Row::revision).orElse(0L)))
         : Optional.empty();
   }
 

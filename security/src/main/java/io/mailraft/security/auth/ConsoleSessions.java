@@ -1,17 +1,15 @@
 package io.mailraft.security.auth;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.api.credentials.StoredLogin;
 import io.mailraft.api.credentials.StoredSession;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountException.Reason;
@@ -29,8 +27,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Replicated sessions of the web console. Each node accepts them. A session has the present rights
@@ -44,17 +42,17 @@ public final class ConsoleSessions {
   /** Length of a session. */
   public static final Duration SESSION_TTL = Duration.ofHours(12);
 
-  private static final String LOGINS = "console-logins";
-  private static final String SESSIONS = "console-sessions";
+  // A restore must not make links and sessions valid again.
+  private static final Namespace<StoredLogin> LOGINS =
+      Namespace.of("console-logins", StoredLogin.parser(), EntryBackup.BACKUP_OMITTED);
+  private static final Namespace<StoredSession> SESSIONS =
+      Namespace.of("console-sessions", StoredSession.parser(), EntryBackup.BACKUP_OMITTED);
 
   /**
    * Sessions that one account can begin within {@link #SESSION_TTL}. Each of them writes to the log
    * of the cluster.
    */
   private static final int SESSIONS_PER_ACCOUNT_MAX = 50;
-
-  /** Key that no token has. */
-  private static final String NO_KEY = "none";
 
   private static final int PAGE = 1000;
   private static final int TOKEN_BYTES = 32;
@@ -136,8 +134,8 @@ public final class ConsoleSessions {
     Token token = token(LOGIN_TTL);
     StoredLogin login =
         StoredLogin.newBuilder().setSession(session).setUntilMillis(token.untilMillis()).build();
-    var _ = entries.write(List.of(create(LOGINS, token, login)));
-    deleteEnded(LOGINS, row -> parse(StoredLogin.parser(), row).getUntilMillis());
+    var _ = entries.write(List.of(LOGINS.put(key(token.text()), login, 0)));
+    deleteEnded(LOGINS, StoredLogin::getUntilMillis);
     return token;
   }
 
@@ -161,16 +159,14 @@ public final class ConsoleSessions {
    * @throws QueueException if the result is unknown after a timeout
    */
   public Optional<Token> begin(String token) throws AccountException, QueueException {
-    Optional<KeyValueTable.Row> row = entries.get(LOGINS, key(token));
-    Optional<StoredLogin> login = row.map(found -> parse(StoredLogin.parser(), found));
+    Optional<Row<StoredLogin>> row = entries.get(LOGINS, key(token));
+    Optional<StoredLogin> login = row.map(Row::value);
     if (login.isEmpty()
         || login.get().getUntilMillis() <= clock.millis()
         || account(login.get().getSession()).isEmpty()) {
       return Optional.empty();
     }
-    return begin(
-        login.get().getSession(),
-        List.of(new Change(LOGINS, key(token), Optional.empty(), row.get().revision())));
+    return begin(login.get().getSession(), List.of(row.get().deletion()));
   }
 
   /**
@@ -184,7 +180,7 @@ public final class ConsoleSessions {
         .orElseThrow(() -> new IllegalStateException("two random tokens are equal"));
   }
 
-  private Optional<Token> begin(StoredSession session, List<Change> login)
+  private Optional<Token> begin(StoredSession session, List<EntryChange> login)
       throws AccountException, QueueException {
     if (!session.getOperator() && count(session.getAccount()) >= SESSIONS_PER_ACCOUNT_MAX) {
       throw new AccountException(
@@ -193,55 +189,43 @@ public final class ConsoleSessions {
               .formatted(session.getAccount(), SESSIONS_PER_ACCOUNT_MAX, SESSION_TTL.toHours()));
     }
     Token token = token(SESSION_TTL);
-    List<Change> changes = new ArrayList<>(login);
+    List<EntryChange> changes = new ArrayList<>(login);
     changes.add(
-        create(
-            SESSIONS,
-            token,
+        SESSIONS.put(
+            key(token.text()),
             session.toBuilder()
                 .setSinceMillis(clock.millis())
                 .setUntilMillis(token.untilMillis())
-                .build()));
+                .build(),
+            0));
     if (!entries.write(changes)) {
       return Optional.empty(); // Somebody else has used the link at the same time.
     }
-    deleteEnded(SESSIONS, row -> parse(StoredSession.parser(), row).getUntilMillis());
+    deleteEnded(SESSIONS, StoredSession::getUntilMillis);
     return Optional.of(token);
   }
 
   private int count(String account) {
     return keys(
             SESSIONS,
-            row -> {
-              StoredSession session = parse(StoredSession.parser(), row);
-              return session.getAccount().equals(account)
-                  && session.getUntilMillis() > clock.millis();
-            })
+            session ->
+                session.getAccount().equals(account) && session.getUntilMillis() > clock.millis())
         .size();
   }
 
   /** Returns the keys of the rows that match. */
-  private List<String> keys(String namespace, Predicate<KeyValueTable.Row> matches) {
-    List<String> keys = new ArrayList<>();
-    String last = "";
-    List<KeyValueTable.Row> page;
-    do {
-      page = entries.list(namespace, "", last, PAGE);
-      for (KeyValueTable.Row row : page) {
-        if (matches.test(row)) {
-          keys.add(row.key());
-        }
-        last = row.key();
-      }
-    } while (page.size() == PAGE);
-    return keys;
+  private <T> List<String> keys(Namespace<T> namespace, Predicate<T> matches) {
+    return entries
+        .all(namespace, "")
+        .filter(row -> matches.test(row.value()))
+        .map(Row::key)
+        .toList();
   }
 
   /** Returns the session with a token; empty if the token is unknown or the session has ended. */
   public Optional<Session> find(String token, InetAddress client) {
     return entries
-        .get(SESSIONS, key(token))
-        .map(row -> parse(StoredSession.parser(), row))
+        .value(SESSIONS, key(token))
         .filter(this::isOpen)
         .flatMap(
             session ->
@@ -284,26 +268,17 @@ public final class ConsoleSessions {
    * @throws QueueException if the result is unknown after a timeout
    */
   public Ended endAll(Predicate<StoredSession> selected) throws QueueException {
-    // After a write, this replica has all links and sessions that other nodes have created before.
-    var _ = entries.write(List.of(new Change(LOGINS, NO_KEY, Optional.empty(), 0)));
+    // Other nodes can have created links and sessions just now.
+    entries.catchUp();
     // Links come first, so that a link that is used meanwhile appears as a session.
     List<String> logins =
         keys(
             LOGINS,
-            row -> {
-              StoredLogin login = parse(StoredLogin.parser(), row);
-              return login.getUntilMillis() > clock.millis() && selected.test(login.getSession());
-            });
+            login -> login.getUntilMillis() > clock.millis() && selected.test(login.getSession()));
     for (String key : logins) {
       entries.delete(LOGINS, key);
     }
-    List<String> sessions =
-        keys(
-            SESSIONS,
-            row -> {
-              StoredSession session = parse(StoredSession.parser(), row);
-              return isOpen(session) && selected.test(session);
-            });
+    List<String> sessions = keys(SESSIONS, session -> isOpen(session) && selected.test(session));
     for (String key : sessions) {
       markEnded(key);
     }
@@ -315,30 +290,21 @@ public final class ConsoleSessions {
   }
 
   private void markEnded(String key) throws QueueException {
-    entries.update(
-        SESSIONS,
-        key,
-        value ->
-            value.map(
-                bytes ->
-                    parse(StoredSession.parser(), bytes).toBuilder()
-                        .setEnded(true)
-                        .build()
-                        .toByteString()));
+    var _ =
+        entries.update(
+            SESSIONS,
+            key,
+            current -> current.map(session -> session.toBuilder().setEnded(true).build()));
   }
 
   /** Deletes rows that have ended, from a random position on. So each call reads only one page. */
-  private void deleteEnded(String namespace, Function<KeyValueTable.Row, Long> untilMillis)
+  private <T> void deleteEnded(Namespace<T> namespace, ToLongFunction<T> untilMillis)
       throws QueueException {
     long now = clock.millis();
-    List<Change> ended =
+    entries.deleteUnchanged(
         entries.list(namespace, "", key(token(SESSION_TTL).text()), PAGE).stream()
-            .filter(row -> untilMillis.apply(row) <= now)
-            .map(row -> new Change(namespace, row.key(), Optional.empty(), row.revision()))
-            .toList();
-    if (!ended.isEmpty()) {
-      var _ = entries.write(ended); // If another node deletes them, the next call goes on.
-    }
+            .filter(row -> untilMillis.applyAsLong(row.value()) <= now)
+            .map(Row::deletion));
   }
 
   private Token token(Duration ttl) {
@@ -349,24 +315,8 @@ public final class ConsoleSessions {
         clock.millis() + ttl.toMillis());
   }
 
-  private static Change create(String namespace, Token token, MessageLite value) {
-    return new Change(namespace, key(token.text()), Optional.of(value.toByteString()), 0);
-  }
-
   /** Tokens are stored as hashes, so that a copy of the database opens no session. */
   private static String key(String token) {
     return HexFormat.of().formatHex(ApiKey.sha256(token).toByteArray());
-  }
-
-  private static <T> T parse(Parser<T> parser, KeyValueTable.Row row) {
-    return parse(parser, row.value());
-  }
-
-  private static <T> T parse(Parser<T> parser, ByteString value) {
-    try {
-      return parser.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot parse a session", e);
-    }
   }
 }

@@ -246,11 +246,9 @@ public final class DkimKeySelector implements SigningKeySelector, KeyValueTable.
   }
 
   @Override
-  public void onChange(String namespace, List<String> changed) {
-    if (namespace.equals(DkimKeys.NAMESPACE)) {
-      changes.incrementAndGet();
-      changed.forEach(name -> byDomain.invalidate(name.substring(0, name.indexOf('/'))));
-    }
+  public void onChange(List<String> changed) {
+    changes.incrementAndGet();
+    changed.forEach(name -> byDomain.invalidate(name.substring(0, name.indexOf('/'))));
   }
 
   @Override

@@ -1,15 +1,15 @@
 package io.mailraft.security.dkim;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.DkimKeyState;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -32,8 +32,11 @@ import java.util.Optional;
  * their own, so that nobody has to search a million keys for them. Thread-safe.
  */
 public final class DkimKeys {
-  static final String NAMESPACE = SealedEntries.DKIM_KEY.namespace();
-  private static final String UNCHECKED = "dkim-unchecked";
+  /** Keys by domain and selector. */
+  public static final Namespace<StoredDkimKey> NAMESPACE = SealedEntries.DKIM_KEY.namespace();
+
+  private static final Namespace<String> UNCHECKED =
+      Namespace.ofText("dkim-unchecked", EntryBackup.BACKUP_INCLUDED);
 
   /** Maximum number of keys of one domain. Each signing key adds a field to each message. */
   private static final int KEYS_PER_DOMAIN = 16;
@@ -65,18 +68,14 @@ public final class DkimKeys {
     return domain + "/" + selector;
   }
 
-  private static DkimKey key(KeyValueTable.Row row) {
+  private static DkimKey key(Row<StoredDkimKey> row) {
     int slash = row.key().indexOf('/');
-    try {
-      return new DkimKey(
-          row.key().substring(0, slash),
-          row.key().substring(slash + 1),
-          StoredDkimKey.parseFrom(row.value()),
-          row.revision(),
-          row.writtenMillis());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("stored DKIM key " + row.key() + " is damaged", e);
-    }
+    return new DkimKey(
+        row.key().substring(0, slash),
+        row.key().substring(slash + 1),
+        row.value(),
+        row.revision(),
+        row.writtenMillis());
   }
 
   /** Returns a key, or the mark of a removed one. */
@@ -219,9 +218,10 @@ public final class DkimKeys {
             .setCreatedMillis(clock.millis())
             .setSuccessorOf(successorOf)
             .build();
-    List<Change> changes = new ArrayList<>();
+    List<EntryChange> changes = new ArrayList<>();
     changes.add(change(domain, selector, stored, existing.map(DkimKey::revision).orElse(0L)));
-    changes.add(unchecked(name(domain, selector), Optional.of(ByteString.EMPTY)));
+    String name = name(domain, selector);
+    changes.add(UNCHECKED.put(name, "", entries.revision(UNCHECKED, name)));
     if (!write(changes)) {
       throw concurrent(domain);
     }
@@ -234,18 +234,16 @@ public final class DkimKeys {
         "the keys of " + domain + " were changed at the same time; list them and try again");
   }
 
-  private static Change change(
+  private static EntryChange change(
       String domain, String selector, StoredDkimKey stored, long revision) {
-    return new Change(
-        NAMESPACE, name(domain, selector), Optional.of(stored.toByteString()), revision);
+    return NAMESPACE.put(name(domain, selector), stored, revision);
   }
 
-  private Change unchecked(String name, Optional<ByteString> value) {
-    long revision = entries.get(UNCHECKED, name).map(KeyValueTable.Row::revision).orElse(0L);
-    return new Change(UNCHECKED, name, value, revision);
+  private EntryChange endChecks(String name) {
+    return UNCHECKED.delete(name, entries.revision(UNCHECKED, name));
   }
 
-  private boolean write(List<Change> changes) throws SecretsUnavailableException {
+  private boolean write(List<EntryChange> changes) throws SecretsUnavailableException {
     try {
       return entries.write(changes);
     } catch (QueueException e) {
@@ -308,8 +306,7 @@ public final class DkimKeys {
     StoredDkimKey mark = StoredDkimKey.getDefaultInstance();
     if (!write(
         List.of(
-            change(domain, selector, mark, key.revision()),
-            unchecked(name(domain, selector), Optional.empty())))) {
+            change(domain, selector, mark, key.revision()), endChecks(name(domain, selector))))) {
       throw concurrent(domain);
     }
     return key;
@@ -318,7 +315,7 @@ public final class DkimKeys {
   /** Returns keys whose records have not been seen yet, by name. */
   List<DkimKey> unchecked(String after, int limit) {
     return entries.list(UNCHECKED, "", after, limit).stream()
-        .map(KeyValueTable.Row::key)
+        .map(Row::key)
         .flatMap(name -> entries.get(NAMESPACE, name).stream())
         .map(DkimKeys::key)
         .toList();
@@ -335,9 +332,9 @@ public final class DkimKeys {
       return;
     }
     StoredDkimKey.Builder next = key.stored().toBuilder().setCheck(result);
-    List<Change> changes = new ArrayList<>();
+    List<EntryChange> changes = new ArrayList<>();
     if (visible) {
-      changes.add(unchecked(name(key.domain(), key.selector()), Optional.empty()));
+      changes.add(endChecks(name(key.domain(), key.selector())));
       next.setState(DkimKeyState.DKIM_KEY_SIGNING).clearSuccessorOf();
       find(key.domain(), key.stored().getSuccessorOf())
           .filter(DkimKey::signs)

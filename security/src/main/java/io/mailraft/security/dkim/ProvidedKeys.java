@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.DkimOrder;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.security.secrets.SealedEntries;
@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ProvidedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(ProvidedKeys.class);
-  private static final String NAMESPACE = SealedEntries.PROVIDED_DKIM_KEY.namespace();
+  private static final Namespace<StoredDkimKey> NAMESPACE =
+      SealedEntries.PROVIDED_DKIM_KEY.namespace();
   private static final int IDS_MAX = 100_000;
   private static final int ID_BYTES = 16;
 
@@ -92,7 +93,7 @@ public final class ProvidedKeys {
     if (known.getIfPresent(id) != null) {
       return id;
     }
-    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, id);
+    Optional<Row<StoredDkimKey>> row = entries.get(NAMESPACE, id);
     long oldest = clock.millis() - RENEWED_AFTER.toMillis();
     try {
       if (row.isEmpty()) {
@@ -111,14 +112,9 @@ public final class ProvidedKeys {
                 .setRecord(pair.record())
                 .setCreatedMillis(clock.millis())
                 .build();
-        entries.put(NAMESPACE, id, stored.toByteString());
+        entries.put(NAMESPACE, id, stored);
       } else if (row.get().writtenMillis() < oldest) {
-        ByteString value = row.get().value();
-        var _ =
-            entries.write(
-                List.of(
-                    new KeyValueStore.Change(
-                        NAMESPACE, id, Optional.of(value), row.get().revision())));
+        var _ = entries.write(List.of(row.get().renewal()));
       }
     } catch (IllegalArgumentException e) {
       throw new IOException("dkim.keys: " + e.getMessage());
@@ -149,14 +145,14 @@ public final class ProvidedKeys {
    * @throws IOException if this node cannot decrypt it
    */
   Optional<SigningKey> signingKey(String id) throws IOException {
-    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, id);
+    Optional<Row<StoredDkimKey>> row = entries.get(NAMESPACE, id);
     if (row.isEmpty()) {
       return Optional.empty();
     }
     StoredDkimKey stored;
     try {
-      stored = StoredDkimKey.parseFrom(row.get().value());
-    } catch (InvalidProtocolBufferException e) {
+      stored = row.get().value();
+    } catch (UnreadableEntryException e) {
       throw new IOException("stored DKIM key " + id + " is damaged", e);
     }
     byte[] pkcs8 = secretsKey.open(bound(id), stored.getPrivateKey());
@@ -171,19 +167,10 @@ public final class ProvidedKeys {
    * @return last id of this page; empty after the last page
    */
   String deleteUnused(String after, int limit) throws QueueException {
-    List<KeyValueTable.Row> page = entries.list(NAMESPACE, "", after, limit);
+    List<Row<StoredDkimKey>> page = entries.list(NAMESPACE, "", after, limit);
     long oldest = clock.millis() - UNUSED_MAX.toMillis();
-    List<KeyValueStore.Change> changes =
-        page.stream()
-            .filter(row -> row.writtenMillis() < oldest)
-            .map(
-                row ->
-                    new KeyValueStore.Change(
-                        NAMESPACE, row.key(), Optional.empty(), row.revision()))
-            .toList();
-    if (!changes.isEmpty()) {
-      var _ = entries.write(changes);
-    }
+    entries.deleteUnchanged(
+        page.stream().filter(row -> row.writtenMillis() < oldest).map(Row::deletion));
     return page.size() < limit ? "" : page.getLast().key();
   }
 }

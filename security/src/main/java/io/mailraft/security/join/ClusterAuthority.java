@@ -1,10 +1,11 @@
 package io.mailraft.security.join;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.StoredAuthority;
 import io.mailraft.config.node.PrivateFiles;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -44,7 +45,8 @@ public final class ClusterAuthority {
   /** The clocks of other machines can be behind when the authority is created. */
   private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofDays(1);
 
-  private static final String NAMESPACE = "authority";
+  private static final Namespace<StoredAuthority> NAMESPACE =
+      Namespace.of("authority", StoredAuthority.parser(), EntryBackup.BACKUP_OMITTED);
   private static final String ENTRY = "nodes";
   private static final String BOUND_TO = "authority of the nodes";
 
@@ -83,7 +85,7 @@ public final class ClusterAuthority {
     }
     try {
       // Not written if another node has created the authority at the same time.
-      var _ = entries.write(List.of(replacement(create(cluster, secretsKey), 0)));
+      var _ = entries.write(List.of(NAMESPACE.put(ENTRY, create(cluster, secretsKey), 0)));
     } catch (QueueException e) {
       throw new SecretsUnavailableException(
           "the authority of the cluster could not be stored: " + e.getMessage(), e);
@@ -108,13 +110,8 @@ public final class ClusterAuthority {
   }
 
   /** Returns the change after which another authority issues all certificates. */
-  KeyValueStore.Change replacement(StoredAuthority next) {
-    return replacement(
-        next, entries.get(NAMESPACE, ENTRY).map(KeyValueTable.Row::revision).orElse(0L));
-  }
-
-  private static KeyValueStore.Change replacement(StoredAuthority next, long revision) {
-    return new KeyValueStore.Change(NAMESPACE, ENTRY, Optional.of(next.toByteString()), revision);
+  EntryChange replacement(StoredAuthority next) {
+    return NAMESPACE.put(ENTRY, next, entries.revision(NAMESPACE, ENTRY));
   }
 
   /** Creates a key pair for a node. */
@@ -168,14 +165,7 @@ public final class ClusterAuthority {
   }
 
   private Optional<StoredAuthority> stored() {
-    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, ENTRY);
-    try {
-      return row.isEmpty()
-          ? Optional.empty()
-          : Optional.of(StoredAuthority.parseFrom(row.get().value()));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the authority of the cluster is damaged", e);
-    }
+    return entries.value(NAMESPACE, ENTRY);
   }
 
   /** Parses a certificate. */

@@ -1,15 +1,16 @@
 package io.mailraft.security.join;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.credentials.StoredJoinToken;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
@@ -28,7 +29,8 @@ import java.util.function.Predicate;
  * an active member.
  */
 public final class JoinTokens {
-  private static final String NAMESPACE = "join-tokens";
+  static final Namespace<StoredJoinToken> NAMESPACE =
+      Namespace.of("join-tokens", StoredJoinToken.parser(), EntryBackup.BACKUP_OMITTED);
   private static final int SECRET_BYTES = 16;
 
   /** Tokens that can exist at a time, used ones included. */
@@ -58,15 +60,10 @@ public final class JoinTokens {
    */
   ByteString create(Duration validity) throws QueueException {
     Instant now = clock.instant();
-    List<KeyValueTable.Row> all = entries.list(NAMESPACE, "", "", TOKENS_MAX);
-    List<Change> expired =
-        all.stream()
-            .filter(row -> !parse(row).until().isAfter(now))
-            .map(row -> new Change(NAMESPACE, row.key(), Optional.empty(), row.revision()))
-            .toList();
-    if (!expired.isEmpty()) {
-      var _ = entries.write(expired); // Fails if another node deletes them just now.
-    }
+    List<Row<StoredJoinToken>> all = entries.list(NAMESPACE, "", "", TOKENS_MAX);
+    List<EntryChange> expired =
+        all.stream().filter(row -> !until(row).isAfter(now)).map(Row::deletion).toList();
+    entries.deleteUnchanged(expired.stream());
     if (all.size() - expired.size() >= TOKENS_MAX) {
       throw new QueueException(
           QueueException.Reason.BUSY,
@@ -76,7 +73,7 @@ public final class JoinTokens {
     random.nextBytes(secret);
     StoredJoinToken token =
         StoredJoinToken.newBuilder().setUntilMillis(now.plus(validity).toEpochMilli()).build();
-    entries.put(NAMESPACE, key(secret), token.toByteString());
+    entries.put(NAMESPACE, key(secret), token);
     return ByteString.copyFrom(secret);
   }
 
@@ -91,7 +88,7 @@ public final class JoinTokens {
 
   /** Returns the name to which a token is bound; empty if there is none yet. */
   Optional<String> name(byte[] secret) throws RefusedException {
-    return Optional.of(find(secret).token().getNode()).filter(name -> !name.isEmpty());
+    return Optional.of(find(secret).value().getNode()).filter(name -> !name.isEmpty());
   }
 
   /**
@@ -103,9 +100,9 @@ public final class JoinTokens {
    *     result is unknown
    */
   void use(byte[] secret, byte[] machine, String node, HostPort address) throws RefusedException {
-    Found found = find(secret);
+    Row<StoredJoinToken> found = find(secret);
     ByteString user = ByteString.copyFrom(hash(machine));
-    StoredJoinToken stored = found.token();
+    StoredJoinToken stored = found.value();
     if (!stored.getUsedBy().isEmpty() && !stored.getUsedBy().equals(user)) {
       throw used();
     }
@@ -120,9 +117,9 @@ public final class JoinTokens {
 
   /** Lets the machine use another name or address, because the cluster has refused this one. */
   void release(byte[] secret) throws RefusedException {
-    Found found = find(secret);
-    if (!found.token().hasGeneration()) {
-      write(found, found.token().toBuilder().clearNode().clearAddress());
+    Row<StoredJoinToken> found = find(secret);
+    if (!found.value().hasGeneration()) {
+      write(found, found.value().toBuilder().clearNode().clearAddress());
     }
   }
 
@@ -132,22 +129,18 @@ public final class JoinTokens {
    * @throws RefusedException if the token has got another name meanwhile, or was deleted
    */
   void complete(byte[] secret, Member member) throws RefusedException {
-    Found found = find(secret);
-    if (!found.token().getNode().equals(member.name())) {
+    Row<StoredJoinToken> found = find(secret);
+    if (!found.value().getNode().equals(member.name())) {
       throw used();
     }
-    write(found, found.token().toBuilder().setGeneration(member.generation()));
+    write(found, found.value().toBuilder().setGeneration(member.generation()));
   }
 
-  private void write(Found found, StoredJoinToken.Builder next) throws RefusedException {
-    Change change =
-        new Change(
-            NAMESPACE,
-            found.row().key(),
-            Optional.of(next.build().toByteString()),
-            found.row().revision());
+  private void write(Row<StoredJoinToken> found, StoredJoinToken.Builder next)
+      throws RefusedException {
+
     try {
-      if (!entries.write(List.of(change))) {
+      if (!entries.write(List.of(found.replacement(next.build())))) {
         throw used();
       }
     } catch (QueueException e) {
@@ -171,8 +164,8 @@ public final class JoinTokens {
   }
 
   private void delete(Predicate<StoredJoinToken> selected) throws QueueException {
-    for (KeyValueTable.Row row : entries.list(NAMESPACE, "", "", 2 * TOKENS_MAX)) {
-      if (selected.test(parse(row).token())) {
+    for (Row<StoredJoinToken> row : entries.list(NAMESPACE, "", "", 2 * TOKENS_MAX)) {
+      if (selected.test(row.value())) {
         entries.delete(NAMESPACE, row.key());
       }
     }
@@ -194,18 +187,15 @@ public final class JoinTokens {
             + " token\"");
   }
 
-  private record Found(KeyValueTable.Row row, StoredJoinToken token) {
-    Instant until() {
-      return Instant.ofEpochMilli(token.getUntilMillis());
-    }
+  private static Instant until(Row<StoredJoinToken> row) {
+    return Instant.ofEpochMilli(row.value().getUntilMillis());
   }
 
-  private Found find(byte[] secret) throws RefusedException {
-    Found found =
+  private Row<StoredJoinToken> find(byte[] secret) throws RefusedException {
+    Row<StoredJoinToken> found =
         entries
             .get(NAMESPACE, key(secret))
-            .map(JoinTokens::parse)
-            .filter(each -> !hasLeft(each.token()))
+            .filter(each -> !hasLeft(each.value()))
             .orElseThrow(
                 () ->
                     new RefusedException(
@@ -214,21 +204,13 @@ public final class JoinTokens {
     if (new RotationStore(entries).isRunning()) {
       throw new RefusedException(RotationStore.NO_JOINS);
     }
-    if (!found.until().isAfter(clock.instant())) {
+    if (!until(found).isAfter(clock.instant())) {
       throw new RefusedException(
           "the join token expired at "
-              + found.until()
+              + until(found)
               + "; create another one with \"mailraft node token\"");
     }
     return found;
-  }
-
-  private static Found parse(KeyValueTable.Row row) {
-    try {
-      return new Found(row, StoredJoinToken.parseFrom(row.value()));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a stored join token is damaged", e);
-    }
   }
 
   private static String key(byte[] secret) {

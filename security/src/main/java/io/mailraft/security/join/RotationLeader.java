@@ -1,11 +1,11 @@
 package io.mailraft.security.join;
 
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.RotationStep;
 import io.mailraft.api.secrets.StoredRotation;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretsKey;
 import java.io.IOException;
@@ -71,7 +71,7 @@ public final class RotationLeader {
       return;
     }
     StoredRotation.Builder next = rotation.toBuilder();
-    List<Change> others = new ArrayList<>();
+    List<EntryChange> others = new ArrayList<>();
     switch (rotation.getStep()) {
       case ROTATION_PREPARE ->
           createKeys(rotation, members, next.setStep(RotationStep.ROTATION_TRUST));

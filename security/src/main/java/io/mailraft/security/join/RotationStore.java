@@ -1,14 +1,13 @@
 package io.mailraft.security.join;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.RotationStep;
 import io.mailraft.api.secrets.StoredRotation;
 import io.mailraft.api.secrets.StoredRotationReport;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,9 +19,12 @@ record RotationStore(KeyValueStore entries) {
       "the keys of the cluster are being replaced; create a token when \"mailraft node rotate-keys"
           + " --status\" has ended";
 
-  private static final String NAMESPACE = "key-rotation";
+  private static final Namespace<StoredRotation> NAMESPACE =
+      Namespace.of("key-rotation", StoredRotation.parser(), EntryBackup.BACKUP_OMITTED);
+  private static final Namespace<StoredRotationReport> REPORTS =
+      Namespace.of(
+          "key-rotation-reports", StoredRotationReport.parser(), EntryBackup.BACKUP_OMITTED);
   private static final String STATE = "state";
-  private static final String REPORT = "node/";
 
   /** A rotation, and the revision of its entry. */
   record State(StoredRotation rotation, long revision) {
@@ -33,9 +35,7 @@ record RotationStore(KeyValueStore entries) {
 
   /** Returns the last rotation; empty if there was none. */
   Optional<State> last() {
-    return entries
-        .get(NAMESPACE, STATE)
-        .map(row -> new State(parse(StoredRotation.parser(), row), row.revision()));
+    return entries.get(NAMESPACE, STATE).map(row -> new State(row.value(), row.revision()));
   }
 
   boolean isRunning() {
@@ -48,41 +48,32 @@ record RotationStore(KeyValueStore entries) {
    * @param revision revision of the previous state; 0: there is none
    * @return false if the state was changed meanwhile
    */
-  boolean write(long revision, StoredRotation next, List<Change> others) throws QueueException {
-    List<Change> changes = new ArrayList<>(others);
-    changes.add(new Change(NAMESPACE, STATE, Optional.of(next.toByteString()), revision));
+  boolean write(long revision, StoredRotation next, List<EntryChange> others)
+      throws QueueException {
+    List<EntryChange> changes = new ArrayList<>(others);
+    changes.add(NAMESPACE.put(STATE, next, revision));
     return entries.write(changes);
   }
 
   /** Returns what a node has done in a rotation. */
   StoredRotationReport report(StoredRotation rotation, String node) {
     return entries
-        .get(NAMESPACE, REPORT + node)
-        .map(row -> parse(StoredRotationReport.parser(), row))
+        .value(REPORTS, node)
         .filter(report -> report.getId().equals(rotation.getId()))
         .orElseGet(() -> StoredRotationReport.newBuilder().setId(rotation.getId()).build());
   }
 
   void setReport(String node, StoredRotationReport report) throws QueueException {
-    entries.put(NAMESPACE, REPORT + node, report.toByteString());
+    entries.put(REPORTS, node, report);
   }
 
   /** Waits until the replica of this node has all that was committed before. */
   void catchUp() throws QueueException {
-    // A write returns when this node has applied it. This one changes nothing.
-    var _ = entries.write(List.of(new Change(NAMESPACE, "none", Optional.empty(), 0)));
+    entries.catchUp();
   }
 
   /** Returns the name to which the wrapped key of a node is bound. */
   static String bound(StoredRotation rotation, String node) {
     return "key of rotation " + rotation.getId() + " for node " + node;
-  }
-
-  private static <T> T parse(Parser<T> parser, KeyValueTable.Row row) {
-    try {
-      return parser.parseFrom(row.value());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("entry " + row.key() + " of the key rotation is damaged", e);
-    }
   }
 }

@@ -1,45 +1,78 @@
 package io.mailraft.security.secrets;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.api.secrets.StoredDkimKey;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.KeyValueStore.Change;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Namespaces of the key-value store whose values contain a secret. A rotation encrypts exactly
  * these again, and creates a new authority.
+ *
+ * @param <T> type of the values
  */
-public enum SealedEntries {
-  SECRET("secrets", "secret "),
-  DKIM_KEY("dkim-keys", "DKIM key "),
-  PROVIDED_DKIM_KEY("dkim-provided", "provided DKIM key ");
+public final class SealedEntries<T extends MessageLite> {
+  /** Secrets by name. */
+  public static final SealedEntries<SealedSecret> SECRET =
+      new SealedEntries<>(
+          "secrets", "secret ", SealedSecret.parser(), value -> value, (_, secret) -> secret);
+
+  /** DKIM keys of the domains. */
+  public static final SealedEntries<StoredDkimKey> DKIM_KEY = ofDkimKeys("dkim-keys", "DKIM key ");
+
+  /** DKIM keys that hooks have provided. */
+  public static final SealedEntries<StoredDkimKey> PROVIDED_DKIM_KEY =
+      ofDkimKeys("dkim-provided", "provided DKIM key ");
+
+  private static final List<SealedEntries<?>> ALL = List.of(SECRET, DKIM_KEY, PROVIDED_DKIM_KEY);
 
   private static final Logger LOG = LoggerFactory.getLogger(SealedEntries.class);
 
   /** Entries of one write. Each has up to {@link SecretStore#BYTES_MAX} and a few bytes. */
   private static final int PAGE = 15;
 
-  private final String namespace;
+  private final Namespace<T> namespace;
   private final String prefix;
+  private final Function<T, SealedSecret> secret;
+  private final BiFunction<T, SealedSecret, T> withSecret;
 
-  SealedEntries(String namespace, String prefix) {
-    this.namespace = namespace;
+  private SealedEntries(
+      String name,
+      String prefix,
+      Parser<T> parser,
+      Function<T, SealedSecret> secret,
+      BiFunction<T, SealedSecret, T> withSecret) {
+    this.namespace = Namespace.of(name, parser, EntryBackup.BACKUP_SECRET);
     this.prefix = prefix;
+    this.secret = secret;
+    this.withSecret = withSecret;
   }
 
-  /** Returns the name of the namespace. */
-  public String namespace() {
+  private static SealedEntries<StoredDkimKey> ofDkimKeys(String name, String prefix) {
+    return new SealedEntries<>(
+        name,
+        prefix,
+        StoredDkimKey.parser(),
+        StoredDkimKey::getPrivateKey,
+        (key, secret) -> key.toBuilder().setPrivateKey(secret).build());
+  }
+
+  /** Returns the namespace. */
+  public Namespace<T> namespace() {
     return namespace;
   }
 
@@ -48,30 +81,21 @@ public enum SealedEntries {
     return prefix + key;
   }
 
-  /** Returns the fingerprint of the key that a value needs; empty if it has no secret. */
-  public static Optional<String> keyOf(String namespace, ByteString value)
-      throws InvalidProtocolBufferException {
-    Optional<SealedEntries> kind =
-        Stream.of(values()).filter(each -> each.namespace.equals(namespace)).findFirst();
-    return kind.isEmpty()
-        ? Optional.empty()
-        : Optional.of(kind.get().secret(value).getSecretsKey()).filter(key -> !key.isEmpty());
+  /**
+   * Returns the fingerprint of the key that an entry needs; empty if it has no secret.
+   *
+   * @throws UnreadableEntryException if the entry is damaged
+   */
+  public static Optional<String> keyOf(EntryChange entry) {
+    return ALL.stream()
+        .filter(kind -> kind.namespace.name().equals(entry.getNamespace()))
+        .map(kind -> kind.secretOf(entry).getSecretsKey())
+        .filter(key -> !key.isEmpty())
+        .findFirst();
   }
 
-  private SealedSecret secret(ByteString value) throws InvalidProtocolBufferException {
-    return switch (this) {
-      case SECRET -> SealedSecret.parseFrom(value);
-      case DKIM_KEY, PROVIDED_DKIM_KEY -> StoredDkimKey.parseFrom(value).getPrivateKey();
-    };
-  }
-
-  private ByteString replace(ByteString value, SealedSecret secret)
-      throws InvalidProtocolBufferException {
-    return switch (this) {
-      case SECRET -> secret.toByteString();
-      case DKIM_KEY, PROVIDED_DKIM_KEY ->
-          StoredDkimKey.parseFrom(value).toBuilder().setPrivateKey(secret).build().toByteString();
-    };
+  private SealedSecret secretOf(EntryChange entry) {
+    return secret.apply(namespace.parse(entry.getKey(), entry.getValue()));
   }
 
   /**
@@ -81,28 +105,33 @@ public enum SealedEntries {
    */
   public static boolean sealAgain(KeyValueStore entries, SecretsKey key) throws QueueException {
     boolean complete = true;
-    for (SealedEntries kind : values()) {
-      List<KeyValueTable.Row> page = entries.list(kind.namespace, "", "", PAGE);
-      while (!page.isEmpty()) {
-        List<Change> changes = new ArrayList<>();
-        page.forEach(row -> kind.sealAgain(row, key).ifPresent(changes::add));
-        complete &= changes.isEmpty() || entries.write(changes);
-        page = entries.list(kind.namespace, "", page.getLast().key(), PAGE);
-      }
+    for (SealedEntries<?> kind : ALL) {
+      complete &= kind.sealAll(entries, key);
     }
     return complete;
   }
 
-  private Optional<Change> sealAgain(KeyValueTable.Row row, SecretsKey key) {
+  private boolean sealAll(KeyValueStore entries, SecretsKey key) throws QueueException {
+    boolean complete = true;
+    List<Row<T>> page = entries.list(namespace, "", "", PAGE);
+    while (!page.isEmpty()) {
+      complete &= entries.write(page.stream().flatMap(row -> seal(row, key).stream()).toList());
+      page = entries.list(namespace, "", page.getLast().key(), PAGE);
+    }
+    return complete;
+  }
+
+  private Optional<EntryChange> seal(Row<T> row, SecretsKey key) {
     String name = bound(row.key());
     try {
-      SealedSecret old = secret(row.value());
+      T value = row.value();
+      SealedSecret old = secret.apply(value);
       if (old.getSecretsKey().isEmpty() || old.getSecretsKey().equals(key.fingerprint())) {
         return Optional.empty();
       }
-      ByteString value = replace(row.value(), key.seal(name, key.open(name, old)));
-      return Optional.of(new Change(namespace, row.key(), Optional.of(value), row.revision()));
-    } catch (IOException e) {
+      return Optional.of(
+          row.replacement(withSecret.apply(value, key.seal(name, key.open(name, old)))));
+    } catch (IOException | UnreadableEntryException e) {
       // The node could not use this secret before, and one entry must not stop the rotation.
       LOG.warn("unreadable secret keeps its key name=\"{}\" cause=\"{}\"", name, e.getMessage());
       return Optional.empty();

@@ -2,11 +2,11 @@ package io.mailraft.security.secrets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.delivery.SecretReader;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.io.IOException;
@@ -22,7 +22,7 @@ public final class SecretStore implements SecretReader {
   /** Maximum size of a secret, in bytes. */
   public static final int BYTES_MAX = 64 << 10;
 
-  private static final String NAMESPACE = SealedEntries.SECRET.namespace();
+  private static final Namespace<SealedSecret> NAMESPACE = SealedEntries.SECRET.namespace();
   private static final int NAME_CHARS_MAX = 100;
 
   private final SecretsKey key;
@@ -55,8 +55,7 @@ public final class SecretStore implements SecretReader {
       throw new SecretsUnavailableException(problem.get());
     }
     try {
-      entries.put(
-          NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret).toByteString());
+      entries.put(NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret));
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }
@@ -69,10 +68,9 @@ public final class SecretStore implements SecretReader {
       throw new SecretsUnavailableException(problem.get());
     }
     try {
-      ByteString sealed = key.seal(SealedEntries.SECRET.bound(name), secret).toByteString();
+      SealedSecret sealed = key.seal(SealedEntries.SECRET.bound(name), secret);
       // Not written if another node has created the secret at the same time.
-      var _ =
-          entries.write(List.of(new KeyValueStore.Change(NAMESPACE, name, Optional.of(sealed), 0)));
+      var _ = entries.write(List.of(NAMESPACE.put(name, sealed, 0)));
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }
@@ -97,14 +95,13 @@ public final class SecretStore implements SecretReader {
    * @throws IOException if this node cannot decrypt it
    */
   public Optional<byte[]> get(String name) throws IOException {
-    Optional<KeyValueTable.Row> row = entries.get(NAMESPACE, name);
+    Optional<Row<SealedSecret>> row = entries.get(NAMESPACE, name);
     if (row.isEmpty()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(
-          key.open(SealedEntries.SECRET.bound(name), SealedSecret.parseFrom(row.get().value())));
-    } catch (InvalidProtocolBufferException e) {
+      return Optional.of(key.open(SealedEntries.SECRET.bound(name), row.get().value()));
+    } catch (UnreadableEntryException e) {
       throw new IOException("secret " + name + " is damaged", e);
     }
   }
@@ -130,7 +127,7 @@ public final class SecretStore implements SecretReader {
    *
    * @param after only names after this one
    */
-  public List<KeyValueTable.Row> list(String after, int limit) {
+  public List<Row<SealedSecret>> list(String after, int limit) {
     return entries.list(NAMESPACE, "", after, limit);
   }
 }

@@ -1,7 +1,7 @@
 package io.mailraft.security.secrets;
 
-import com.google.protobuf.ByteString;
-import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.util.Collection;
@@ -18,7 +18,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class SecretsKeyAgreement {
   private static final Logger LOG = LoggerFactory.getLogger(SecretsKeyAgreement.class);
-  private static final String NAMESPACE = "secrets-keys";
+  private static final Namespace<NodeKeys> NAMESPACE =
+      Namespace.ofText("secrets-keys", EntryBackup.BACKUP_OMITTED)
+          .as(NodeKeys::parse, NodeKeys::text);
 
   private final String node;
   private final SecretsKey key;
@@ -71,7 +73,7 @@ public final class SecretsKeyAgreement {
             key.fingerprints(),
             Optional.of(key.file().toAbsolutePath().toString()).filter(_ -> isOperatorFile));
     try {
-      entries.put(NAMESPACE, node, ByteString.copyFromUtf8(own.text()));
+      entries.put(NAMESPACE, node, own);
     } catch (QueueException e) {
       // During an upgrade or an election. The caller repeats this.
       LOG.debug("fingerprint of the secrets key not stored", e);
@@ -80,11 +82,7 @@ public final class SecretsKeyAgreement {
 
   /** Returns the keys of a node; empty if it has not reported them. */
   public Optional<NodeKeys> announced(String name) {
-    return entries
-        .get(NAMESPACE, name)
-        .map(KeyValueTable.Row::value)
-        .map(ByteString::toStringUtf8)
-        .map(NodeKeys::parse);
+    return entries.value(NAMESPACE, name);
   }
 
   /** Returns why secrets cannot be stored now, and what to do; empty if they can. */

@@ -3,8 +3,8 @@ package io.mailraft.security.dkim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.log.EntryBackup;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.config.value.HostPort;
@@ -25,6 +25,8 @@ import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.mail.mime.UnsendableContentException;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -89,7 +91,7 @@ class DkimKeysTest {
     selector =
         new DkimKeySelector(
             keys, provided, () -> Optional.of("provider.example"), _ -> false, "n1");
-    queue.entries().onChange(selector);
+    queue.entries().onChange(DkimKeys.NAMESPACE, selector);
     DnsResolver resolver =
         new DnsResolver(
             new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
@@ -265,7 +267,8 @@ class DkimKeysTest {
     DkimOrder stored = provided.store(order);
     assertThat(provided.store(order)).isEqualTo(stored);
     assertThat(stored.toString()).doesNotContain("PRIVATE");
-    assertThat(queue.entries().list("dkim-provided", "", "", 10)).hasSize(1);
+    assertThat(queue.entries().list(SealedEntries.PROVIDED_DKIM_KEY.namespace(), "", "", 10))
+        .hasSize(1);
     Selection selection = select("From: a@seen.example\r\n", List.of(stored.getKeys(0).getId()));
     assertThat(selection.keys())
         .extracting(SigningKey::toString)
@@ -340,7 +343,12 @@ class DkimKeysTest {
       assertThatThrownBy(() -> secrets.set("relay", new byte[] {3}))
           .isInstanceOf(SecretsUnavailableException.class)
           .hasMessageContaining("node n2 has not reported its secrets key yet");
-      queue.entries().put("secrets-keys", "n2", ByteString.copyFromUtf8("0123456789abcdef"));
+      queue
+          .entries()
+          .put(
+              Namespace.ofText("secrets-keys", EntryBackup.BACKUP_OMITTED),
+              "n2",
+              "0123456789abcdef");
       assertThatThrownBy(() -> keys.generate("refused.example", "", KeyAlgorithm.RSA))
           .hasMessageContaining("node n2 has the secrets key 0123456789abcdef");
     } finally {

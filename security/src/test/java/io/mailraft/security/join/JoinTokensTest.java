@@ -88,7 +88,7 @@ class JoinTokensTest {
   @Test
   void a_token_admits_one_machine_which_can_repeat_its_request() throws Exception {
     byte[] secret = tokens.create(Duration.ofHours(1)).toByteArray();
-    assertThat(queue.entries().list("join-tokens", "", "", 10).toString())
+    assertThat(queue.entries().list(JoinTokens.NAMESPACE, "", "", 10).toString())
         .doesNotContain(ByteString.copyFrom(secret).toString());
     tokens.check(secret);
     tokens.use(secret, MACHINE, "n2", ADDRESS);

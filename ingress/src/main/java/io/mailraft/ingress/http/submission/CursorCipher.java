@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.submission;
 
-import com.google.protobuf.ByteString;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.nio.ByteBuffer;
@@ -9,6 +10,7 @@ import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.Optional;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -25,8 +27,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class CursorCipher {
   private static final Logger LOG = LoggerFactory.getLogger(CursorCipher.class);
-  private static final String NAMESPACE = "http";
-  private static final String KEY_NAME = "cursor-key";
+  private static final Namespace<String> NAMESPACE =
+      Namespace.ofText("cursor-key", EntryBackup.BACKUP_OMITTED);
+  private static final String KEY_NAME = "key";
   private static final String ALGORITHM = "AES/GCM/NoPadding";
   private static final int KEY_BYTES = 16;
   private static final int NONCE_BYTES = 12;
@@ -95,17 +98,15 @@ public final class CursorCipher {
 
   private byte[] key() {
     if (entries.get(NAMESPACE, KEY_NAME).isEmpty()) {
-      ByteString fresh = ByteString.copyFrom(random(KEY_BYTES));
+      String fresh = HexFormat.of().formatHex(random(KEY_BYTES));
       try {
-        entries.update(NAMESPACE, KEY_NAME, current -> current.or(() -> Optional.of(fresh)));
+        var _ =
+            entries.update(NAMESPACE, KEY_NAME, current -> current.or(() -> Optional.of(fresh)));
       } catch (QueueException e) {
         LOG.info(
             "cannot store a key, cursors are valid on this node only error=\"{}\"", e.getMessage());
       }
     }
-    return entries
-        .get(NAMESPACE, KEY_NAME)
-        .map(stored -> stored.value().toByteArray())
-        .orElse(ownKey);
+    return entries.value(NAMESPACE, KEY_NAME).map(HexFormat.of()::parseHex).orElse(ownKey);
   }
 }

@@ -81,7 +81,12 @@ public record MemberList(
     }
   }
 
-  static MemberList of(StoredMembers stored) {
+  /**
+   * Converts the stored form.
+   *
+   * @throws IllegalArgumentException if an address or state is invalid
+   */
+  public static MemberList of(StoredMembers stored) {
     Map<String, Member> members = new TreeMap<>();
     for (StoredMember member : stored.getMembersList()) {
       members.put(
