@@ -34,6 +34,9 @@ import org.snakeyaml.engine.v2.nodes.Node;
 public final class ConfigLoader {
   private static final String DEFAULTS = "defaults";
 
+  /** First document of settings without one: a text that the operator can extend. */
+  private static final String EMPTY_DOCUMENT = "zones:\n  default: {}\n";
+
   private ConfigLoader() {}
 
   /**
@@ -115,6 +118,8 @@ public final class ConfigLoader {
     // Before the keys of the cluster document: they are in force only at the first start.
     List<Setting> settings = root.settings();
     root.endSettings();
+    // The remaining keys are those of the cluster document, because all others are refused.
+    String documentText = root.unreadText();
     ClusterDocumentSettings document = ClusterDocumentReader.read(root);
     return new LoadedConfig(
         new MailraftConfig(
@@ -127,6 +132,7 @@ public final class ConfigLoader {
             admin,
             dns,
             document,
+            documentText.isEmpty() ? EMPTY_DOCUMENT : documentText,
             delivery,
             queue,
             access,

@@ -30,6 +30,7 @@ import java.util.Optional;
  * @param admin gRPC admin listener
  * @param dns name servers
  * @param document initial cluster document
+ * @param documentYaml text of the initial cluster document: its keys from all sources
  * @param delivery settings of outbound delivery
  * @param queue limits of the replicated queue
  * @param access authentication of clients
@@ -45,6 +46,7 @@ public record MailraftConfig(
     AdminConfig admin,
     DnsConfig dns,
     ClusterDocumentSettings document,
+    String documentYaml,
     DeliveryConfig delivery,
     QueueConfig queue,
     AccessConfig access,

@@ -100,6 +100,7 @@ final class ConfigurationPageTest {
         assertThat(settings(document(key, quoted), problems))
             .as(key)
             .usingRecursiveComparison()
+.ignoringFields("documentYaml")
             // A value that equals the default was given in only one of them.
             .withEqualsForType(ConfigurationPageTest::haveSameEffect, ReceiverSettings.class)
             .isEqualTo(settings(without, new ConfigProblems(key)));

@@ -3,19 +3,15 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneRouting;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -28,12 +24,6 @@ final class RoutingConfigTest {
 
   private static Map<String, ZoneConfig> zones(String yaml) throws ConfigException {
     return ClusterDocumentYaml.parse(yaml, "f").zones();
-  }
-
-  private static String text(Map<String, ZoneConfig> zones) {
-    return ClusterDocumentYaml.format(
-        new ClusterDocumentSettings(
-            zones, Throttles.NONE, ClusterDocumentSettings.BLOCKLIST_PAUSE));
   }
 
   private static ZoneRouting routing(String zone, String yaml) throws ConfigException {
@@ -165,119 +155,6 @@ final class RoutingConfigTest {
                   b: { senderDomains: [www.example.com, "*.eu.example.com"], originAddresses: [192.0.2.0/25] }
                 """))
         .containsOnlyKeys("a", "b", "default");
-  }
-
-  @Test
-  void what_is_formatted_is_read_back() throws ConfigException {
-    long seed = Long.getLong("mailraft.seed", 20_261_121L);
-    Random random = new Random(seed);
-    List<String> values =
-        List.of(
-            "123",
-            "null",
-            "true",
-            "a: b",
-            "x\"y\\z",
-            "# no",
-            "[a",
-            "\u00fc\ud83d\ude00",
-            "~",
-            "- a",
-            "'",
-            "a.b");
-    for (int round = 0; round < 300; round++) {
-      Map<String, ZoneConfig> zones = new LinkedHashMap<>();
-      for (String name : List.of("eu", "null", "default")) {
-        Map<String, List<String>> headers = new LinkedHashMap<>();
-        for (int i = random.nextInt(3); i > 0; i--) {
-          headers.put(
-              List.of("x-a", "null", "#b", "1").get(random.nextInt(4)) + name,
-              some(random, values));
-        }
-        ZoneRouting routing =
-            new ZoneRouting(
-                headers,
-                some(random, List.of("null", "true.example", "1e3", "a_b.example", "x.example"))
-                    .stream()
-                    .map(
-                        domain ->
-                            DomainPattern.parse(
-                                random.nextBoolean() ? domain + name : "*." + domain + name))
-                    .distinct()
-                    .toList(),
-                IntStream.range(0, random.nextInt(40))
-                    .mapToObj(i -> new DomainPattern("d" + i + "." + name + ".example", false))
-                    .toList(),
-                IntStream.range(0, random.nextInt(3))
-                    .mapToObj(
-                        i ->
-                            Cidr.parse(
-                                random.nextBoolean()
-                                    ? i + "." + name.length() + ".0.0/17"
-                                    : "2001:db8:" + i + ":" + name.length() + "::/64"))
-                    .distinct()
-                    .toList());
-        zones.put(name, new ZoneConfig(name, 1, Optional.empty(), 25, routing));
-      }
-      String text = text(zones);
-      assertThat(zones(text)).as("seed %s, round %s:%n%s", seed, round, text).isEqualTo(zones);
-    }
-  }
-
-  private static List<String> some(Random random, List<String> from) {
-    return IntStream.range(0, random.nextInt(5))
-        .mapToObj(i -> from.get(random.nextInt(from.size())))
-        .distinct()
-        .toList();
-  }
-
-  @Test
-  void the_text_has_the_keys_of_the_zones_alone() {
-    ZoneRouting routing =
-        new ZoneRouting(
-            Map.of("x-user-id", List.of("123")),
-            List.of(
-                new DomainPattern("example.com", false), new DomainPattern("example.com", true)),
-            List.of(),
-            List.of(Cidr.parse("192.0.2.0/24")));
-    assertThat(text(Map.of("bulk", new ZoneConfig("bulk", 5, Optional.empty(), 25, routing))))
-        .isEqualTo(
-            """
-            zones:
-              "bulk":
-                connections: 5
-                port: 25
-                routingHeaders:
-                  "x-user-id": ["123"]
-                senderDomains: [example.com, "*.example.com"]
-                originAddresses: ["192.0.2.0/24"]
-            """);
-  }
-
-  @Test
-  @Tag("slow")
-  void a_thousand_zones_with_a_hundred_thousand_domains_fit() throws ConfigException {
-    Map<String, ZoneConfig> zones = new LinkedHashMap<>();
-    for (int zone = 0; zone < 999; zone++) {
-      int number = zone;
-      List<DomainPattern> domains =
-          IntStream.range(0, 101)
-              .mapToObj(
-                  i ->
-                      new DomainPattern(
-                          "customer-%d.zone-%d.example.com".formatted(i, number), false))
-              .toList();
-      zones.put(
-          "z" + zone,
-          new ZoneConfig(
-              "z" + zone,
-              50,
-              Optional.empty(),
-              25,
-              new ZoneRouting(Map.of(), domains, List.of(), List.of())));
-    }
-    zones.put("default", new ZoneConfig("default", 50, Optional.empty(), 25));
-    assertThat(zones(text(zones))).isEqualTo(zones);
   }
 
   @Test

@@ -34,7 +34,6 @@ import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.node.PeerCertificateFiles;
@@ -546,7 +545,7 @@ public final class Node implements AutoCloseable {
         config.queue(),
         config.delivery().receivers(),
         addresses(config, config.node().addresses()),
-        ClusterDocumentYaml.format(config.document()));
+        config.documentYaml());
   }
 
   /**
@@ -635,7 +634,7 @@ public final class Node implements AutoCloseable {
     }
     joins.start(audit);
     hooks.awaitFirst();
-    warnAboutIgnoredSettings();
+    IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
     dkimTasks.start();
     automaticSuppression.start();
     returnPaths.start();
@@ -813,32 +812,6 @@ public final class Node implements AutoCloseable {
       delivery.localAddresses(sources);
     }
     return true;
-  }
-
-  /** Warns if the file has other cluster settings than the cluster document, which applies. */
-  private void warnAboutIgnoredSettings() {
-    queue
-        .assignment()
-        .ifPresent(
-            assignment -> {
-              List<String> differences =
-                  IgnoredSettings.differences(
-                      effective(config.document()),
-                      effective(ConfigLoader.defaults().document()),
-                      assignment.settings());
-              if (!differences.isEmpty()) {
-                LOG.warn(
-                    "cluster settings in the configuration file are ignored, because the cluster has"
-                        + " document version={}; change it with: mailraft config apply",
-                    assignment.version());
-                differences.forEach(line -> LOG.warn("ignored settings: {}", line));
-              }
-            });
-  }
-
-  /** Returns cluster settings as this node applies them: with --sink, another next hop. */
-  private ClusterDocumentSettings effective(ClusterDocumentSettings settings) {
-    return sink.map(settings::withNextHop).orElse(settings);
   }
 
   /**

@@ -2,8 +2,8 @@ package io.mailraft.admin.document;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.document.ClusterDocumentYaml;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import io.mailraft.config.problem.ConfigException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,11 +13,32 @@ class IgnoredSettingsTest {
       "zones: { default: { port: 26 }, bulk: {} }\nthrottles: { a.example: { connections: 1 } }\n";
 
   private static List<String> differences(String file) throws ConfigException {
-    ClusterDocumentSettings defaults = ClusterDocumentYaml.parse("", "defaults");
-    return IgnoredSettings.differences(
-        ClusterDocumentYaml.parse(file, "mailraft.yaml"),
-        defaults,
-        ClusterDocumentYaml.parse(DOCUMENT, "document"));
+    return IgnoredSettings.differences(file, DOCUMENT);
+  }
+
+  @Test
+  void sections_with_only_defaults_are_not_compared() throws ConfigException {
+    assertThat(differences("zones: { default: { connections: 50 } }")).isEmpty();
+    assertThat(IgnoredSettings.differences("zones: { a: {} }", "zones: { a: {}, default: {} }"))
+        .isEmpty();
+  }
+
+  @Test
+  void lists_and_nested_sections_are_compared() throws ConfigException {
+    assertThat(differences("replies: [{ match: busy, action: slow_down }]"))
+        .contains("replies[0].match: busy in the file, absent in the document");
+    assertThat(differences("mailerDaemon: { name: Relay }"))
+        .containsExactly(
+            "mailerDaemon.name: Relay in the file, Mail Delivery System in the document");
+  }
+
+  @Test
+  void keys_that_a_very_large_document_does_not_list_are_no_differences() throws ConfigException {
+    String large =
+        IntStream.range(0, 11_000)
+            .mapToObj(i -> "  d" + i + ".example: { connections: 1 }\n")
+            .collect(Collectors.joining("", "receivers:\n", "blocklistPause: 7h\n"));
+    assertThat(IgnoredSettings.differences("blocklistPause: 7h", large)).isEmpty();
   }
 
   @Test

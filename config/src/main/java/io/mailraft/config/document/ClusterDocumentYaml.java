@@ -17,7 +17,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Reader and writer of the cluster document as YAML text. Operators write this text, the control
+ * Reader of the cluster document as YAML text. Operators write this text, the control
  * group stores it, and every node reads it.
  */
 public final class ClusterDocumentYaml {
@@ -49,8 +49,7 @@ public final class ClusterDocumentYaml {
   private ClusterDocumentYaml() {}
 
   /**
-   * Reads a text with the keys {@code version}, {@code zones}, {@code throttles}, {@code quotas}
-   * and {@code blocklistPause}, all optional. The zones always contain {@code default}.
+   * Reads a document, whose keys are all optional. The zones always contain {@code default}.
    *
    * @param name name of the text in messages
    * @throws ConfigException as {@link ConfigLoader#load} does
@@ -160,8 +159,4 @@ public final class ClusterDocumentYaml {
     return VersionKeyEditor.with(body, version);
   }
 
-  /** Returns a text that {@link #parse} reads back as equal settings in the same order. */
-  public static String format(ClusterDocumentSettings settings) {
-    return new ClusterDocumentWriter().write(settings);
-  }
 }

@@ -114,7 +114,7 @@ public final class ConfigProblems {
     if (settings.size() < SETTINGS_MAX) {
       settings.add(setting);
     } else {
-      settings.add(new Setting("...", "more settings; see mailraft config get", source()));
+      settings.add(new Setting(Setting.MORE, "more settings; see mailraft config get", source()));
       endSettings();
     }
   }

@@ -10,4 +10,7 @@ package io.mailraft.config.problem;
 public record Setting(String key, String value, String origin) {
   /** Origin of a value that no source sets. */
   public static final String DEFAULT = "default";
+
+  /** Key of the last entry of a list that omits further settings. */
+  public static final String MORE = "...";
 }

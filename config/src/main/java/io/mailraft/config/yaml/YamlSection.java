@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -521,6 +523,20 @@ public final class YamlSection {
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the keys that no reader has requested so far, with their values, as YAML. */
+  public String unreadText() {
+    List<NodeTuple> unread = new ArrayList<>();
+    values.forEach(
+        (key, value) -> {
+          if (!knownKeys.contains(key)) {
+            unread.add(new NodeTuple(new ScalarNode(Tag.STR, key, ScalarStyle.PLAIN), value));
+          }
+        });
+    return unread.isEmpty()
+        ? ""
+        : YamlWriter.write(new MappingNode(Tag.MAP, unread, FlowStyle.BLOCK));
   }
 
   /** Refuses every key that no reader requested. */

@@ -1,6 +1,5 @@
 package io.mailraft.config.yaml;
 
-import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.ByteSizes;
@@ -45,7 +44,7 @@ public final class YamlText {
   static final int FILE_BYTES_MAX = 4 << 20;
 
   /**
-   * Maximum length of a text, in characters. {@link ClusterDocumentYaml#format} can produce a
+   * Maximum length of a text, in characters. {@link YamlWriter} can produce a
    * longer text than the file it was read from, and a log record is limited to 8 MiB.
    */
   public static final int TEXT_CHARS_MAX = 7 << 20;
@@ -53,7 +52,7 @@ public final class YamlText {
   /** Maximum nesting depth. The known keys need seven levels. */
   static final int DEPTH_MAX = 10;
 
-  /** Limit of keys and values, each of which needs some hundred bytes. 100,000 throttles fit. */
+  /** Limit of keys and values, each of which needs some hundred bytes. 100,000 receivers fit. */
   public static final int NODES_MAX = 700_000;
 
   /** Maximum length of a single value, in characters. */

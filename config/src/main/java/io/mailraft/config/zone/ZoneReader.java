@@ -38,8 +38,7 @@ public final class ZoneReader {
       }
       zones.put(name, zone(name, section.section(name), routing, pools));
     }
-    zones.computeIfAbsent(
-        DEFAULT, name -> new ZoneConfig(name, CONNECTIONS, Optional.empty(), SMTP_PORT));
+    zones.computeIfAbsent(DEFAULT, name -> zone(name, section.section(name), routing, pools));
     return zones;
   }
 

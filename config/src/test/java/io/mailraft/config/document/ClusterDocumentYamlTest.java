@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.hook.RandomSettings;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.receiver.Throttles;
@@ -13,23 +12,17 @@ import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.yaml.YamlText;
 import io.mailraft.config.zone.PoolSource;
-import io.mailraft.config.zone.WarmUp;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.config.zone.ZoneRouting;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
-import java.util.Random;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,86 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ClusterDocumentYamlTest {
   private static final PoolSource PLAIN_SOURCE =
       new PoolSource(InetAddress.ofLiteral("192.0.2.10"), Optional.empty(), 1, Optional.empty());
-
-  private static ClusterDocumentSettings settings(
-      Map<String, ZoneConfig> zones, Throttle... throttles) {
-    Map<String, Throttle> entries = new LinkedHashMap<>();
-    for (Throttle throttle : throttles) {
-      entries.put(throttle.entry(), throttle);
-    }
-    return new ClusterDocumentSettings(
-        zones, new Throttles(entries), ClusterDocumentSettings.BLOCKLIST_PAUSE);
-  }
-
-  @Test
-  void the_text_is_plain_yaml() {
-    Map<String, ZoneConfig> zones = new LinkedHashMap<>();
-    zones.put(
-        "bulk",
-        new ZoneConfig(
-            "bulk",
-            5,
-            Optional.of("2001:db8::1"),
-            2526,
-            ZoneRouting.NONE,
-            new ZonePool(
-                List.of(
-                    new PoolSource(
-                        InetAddress.ofLiteral("192.0.2.10"),
-                        Optional.of("a.mx.example"),
-                        3,
-                        Optional.of(new WarmUp(LocalDate.of(2026, 1, 31), List.of(50, 100)))),
-                    new PoolSource(
-                        InetAddress.ofLiteral("2001:db8::10"),
-                        Optional.empty(),
-                        1,
-                        Optional.empty())),
-                ZonePool.Ipv6.PREFER,
-                ZonePool.PoolHash.RECIPIENT_DOMAIN),
-            Optional.of(Rate.parse("100/second"))));
-    zones.put("default", new ZoneConfig("default", 50, Optional.empty(), 25));
-    ClusterDocumentSettings settings =
-        new ClusterDocumentSettings(
-            zones,
-            settings(
-                    zones,
-                    new Throttle(
-                        "gmail.com",
-                        Optional.of(Rate.parse("600/minute")),
-                        20,
-                        OptionalInt.of(10),
-                        Throttle.Scope.SOURCE),
-                    new Throttle(
-                        "mx:*.example.net",
-                        Optional.of(Rate.parse("50/second")),
-                        51,
-                        OptionalInt.empty(),
-                        Throttle.Scope.CLUSTER))
-                .throttles(),
-            Duration.ofHours(1));
-    assertThat(ClusterDocumentYaml.format(settings))
-        .isEqualTo(
-            """
-            zones:
-              "bulk":
-                connections: 5
-                host: "2001:db8::1"
-                port: 2526
-                pool:
-                  - { address: "192.0.2.10", name: a.mx.example, weight: 3, warmup: { start: 2026-01-31, perDay: [50, 100] } }
-                  - { address: "2001:db8:0:0:0:0:0:10" }
-                ipv6: prefer
-                poolHash: recipient-domain
-                throttle: 100/second
-              "default":
-                connections: 50
-                port: 25
-            throttles:
-              gmail.com: { rate: 600/minute, burst: 20, connections: 10, per: source }
-              "mx:*.example.net": { rate: 50/second }
-            blocklistPause: 1h
-            """);
-  }
 
   @Test
   void the_example_of_the_issue_is_taken() throws ConfigException {
@@ -207,47 +120,6 @@ final class ClusterDocumentYamlTest {
   }
 
   @Test
-  @Tag("slow")
-  void what_is_formatted_is_read_back_in_the_same_order() throws ConfigException {
-    long seed = Long.getLong("mailraft.seed", 20_260_102L);
-    Random random = new Random(seed);
-    for (int round = 0; round < 150; round++) {
-      ClusterDocumentSettings settings = RandomSettings.of(random);
-      String text = ClusterDocumentYaml.format(settings);
-      ClusterDocumentSettings again = ClusterDocumentYaml.parse(text, "document");
-      assertThat(again).as("seed %s, round %s:%n%s", seed, round, text).isEqualTo(settings);
-      assertThat(again.zones().keySet()).containsExactlyElementsOf(settings.zones().keySet());
-      assertThat(again.throttles().entries().keySet())
-          .containsExactlyElementsOf(settings.throttles().entries().keySet());
-    }
-  }
-
-  @Test
-  @Tag("long")
-  void a_hundred_thousand_throttles_fit() throws ConfigException {
-    Map<String, Throttle> entries = new LinkedHashMap<>();
-    IntStream.range(0, 100_000)
-        .mapToObj(number -> "customer-" + number + ".example")
-        .forEach(
-            entry ->
-                entries.put(
-                    entry,
-                    new Throttle(
-                        entry,
-                        Optional.of(Rate.parse("600/minute")),
-                        20,
-                        OptionalInt.empty(),
-                        Throttle.Scope.CLUSTER)));
-    ClusterDocumentSettings settings =
-        new ClusterDocumentSettings(
-            Map.of("default", new ZoneConfig("default", 1, Optional.empty(), 25)),
-            new Throttles(entries),
-            ClusterDocumentSettings.BLOCKLIST_PAUSE);
-    assertThat(ClusterDocumentYaml.parse(ClusterDocumentYaml.format(settings), "f"))
-        .isEqualTo(settings);
-  }
-
-  @Test
   void the_zone_default_is_always_there() throws ConfigException {
     assertThat(ClusterDocumentYaml.parse("", "zones").zones()).containsOnlyKeys("default");
     assertThat(ClusterDocumentYaml.parse("zones: { eu: {} }", "zones").zones().keySet())
@@ -315,22 +187,6 @@ final class ClusterDocumentYamlTest {
     assertThat(ClusterDocumentYaml.withVersion("", 3)).isEqualTo("version: 3\n");
   }
 
-  @Test
-  void every_formatted_text_carries_its_version_there() throws ConfigException {
-    long seed = Long.getLong("mailraft.seed", 20_261_204L);
-    Random random = new Random(seed);
-    for (int round = 0; round < 100; round++) {
-      ClusterDocumentSettings settings = RandomSettings.of(random);
-      String text = ClusterDocumentYaml.format(settings);
-      ClusterDocumentYaml.Parsed parsed =
-          ClusterDocumentYaml.read(ClusterDocumentYaml.withVersion(text, round + 1), "f");
-      assertThat(parsed)
-          .as("seed %s, round %s", seed, round)
-          .isEqualTo(
-              new ClusterDocumentYaml.Parsed(OptionalLong.of(round + 1), text, settings, false));
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"0", "-1", "01", "1.5", "x", "1e3", "1234567890123456789", "' 1'", "[1]"})
   void a_version_is_a_number(String version) {
@@ -369,7 +225,7 @@ final class ClusterDocumentYamlTest {
     List<String> names = new ArrayList<>(List.of("z", "a", "default"));
     Map<String, ZoneConfig> zones = new LinkedHashMap<>();
     names.forEach(name -> zones.put(name, new ZoneConfig(name, 1, Optional.empty(), 25)));
-    ClusterDocumentSettings settings = settings(zones);
+    ClusterDocumentSettings settings = new ClusterDocumentSettings(zones, Throttles.NONE, ClusterDocumentSettings.BLOCKLIST_PAUSE);
     zones.clear();
     assertThat(settings.zones().keySet()).containsExactlyElementsOf(names);
   }

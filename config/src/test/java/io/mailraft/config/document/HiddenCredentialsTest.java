@@ -3,10 +3,11 @@ package io.mailraft.config.document;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.hook.RandomSettings;
+import java.io.InputStream;
+import java.util.Objects;
+import java.nio.charset.StandardCharsets;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.HttpUrls;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,9 +53,10 @@ final class HiddenCredentialsTest {
   void other_settings_stay_as_they_are() throws Exception {
     assertThat(HiddenCredentials.document("zones:   { a: {} }\n"))
         .isEqualTo("zones:   { a: {} }\n");
-    for (int seed = 0; seed < 20; seed++) {
-      ClusterDocumentSettings settings = RandomSettings.of(new Random(seed));
-      String shown = HiddenCredentials.document("# T0KEN\n" + ClusterDocumentYaml.format(settings));
+    try (InputStream in = HiddenCredentialsTest.class.getResourceAsStream("/io/mailraft/config/problem/all-keys.yaml")) {
+      String all = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+      ClusterDocumentSettings settings = ClusterDocumentYaml.parse(all, "all");
+      String shown = HiddenCredentials.document("# T0KEN\n" + all);
       assertThat(shown).doesNotContain("T0KEN");
       ClusterDocumentSettings read = ClusterDocumentYaml.understand(shown, "shown").settings();
       assertThat(read.zones()).isEqualTo(settings.zones());

@@ -35,7 +35,7 @@ final class QuotasTest {
   }
 
   @Test
-  void quotas_are_read_and_written_back() throws ConfigException {
+  void quotas_are_read() throws ConfigException {
     ClusterDocumentSettings settings = ClusterDocumentYaml.parse(DOCUMENT, "cluster.yaml");
     Quota standard = settings.quotas().ofAccount("other").orElseThrow();
     assertThat(standard.messages())
@@ -43,8 +43,6 @@ final class QuotasTest {
     assertThat(standard.limit(Quota.Unit.RECIPIENTS, Duration.ofDays(1)))
         .isEqualTo(OptionalInt.of(20_000));
     assertThat(standard.limit(Quota.Unit.RECIPIENTS, Duration.ofHours(1))).isEmpty();
-    assertThat(ClusterDocumentYaml.parse(ClusterDocumentYaml.format(settings), "again"))
-        .isEqualTo(settings);
   }
 
   @Test

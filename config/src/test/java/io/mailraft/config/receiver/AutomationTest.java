@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.document.ClusterDocumentWriter;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.receiver.AutomationRule.Action;
@@ -43,14 +42,6 @@ final class AutomationTest {
         .isEqualTo(Automation.BUILT_IN.rules(ReplyCategory.IP_BLOCKLISTED));
     assertThat(automation.pause(ReplyCategory.IP_BLOCKLISTED, Duration.ofHours(6)))
         .contains(Duration.ofHours(6));
-  }
-
-  @Test
-  void a_document_keeps_its_rules_when_it_is_written() throws Exception {
-    ClusterDocumentSettings settings =
-        parse("{ when: policy, times: 5, within: 1h, do: change_zone, zone: relay, for: 2h }");
-    assertThat(ClusterDocumentYaml.parse(new ClusterDocumentWriter().write(settings), "written"))
-        .isEqualTo(settings);
   }
 
   @Test

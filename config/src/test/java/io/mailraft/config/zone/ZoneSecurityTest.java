@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.document.ClusterDocumentWriter;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -43,10 +42,6 @@ final class ZoneSecurityTest {
             Optional.of("ab".repeat(31) + "cd"),
             Optional.of(new ZoneSecurity.Login("a b", "pw")));
     assertThat(security).isEqualTo(expected);
-    ClusterDocumentSettings settings =
-        parse("host: relay.example, tls: require, auth: { user: u, secret: s }");
-    assertThat(ClusterDocumentYaml.parse(new ClusterDocumentWriter().write(settings), "f"))
-        .isEqualTo(settings);
   }
 
   @ParameterizedTest

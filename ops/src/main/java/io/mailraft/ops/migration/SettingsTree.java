@@ -1,22 +1,14 @@
 package io.mailraft.ops.migration;
 
+import io.mailraft.config.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** Settings that are being written: nested maps, lists and single values, in order. */
 final class SettingsTree {
-  /** Text that YAML reads as a string without quotes, or a number, a duration or a size. */
-  private static final Pattern PLAIN =
-      Pattern.compile(
-          "[0-9]+[A-Za-z]*|(?!(true|false|null|yes|no|on|off)$)[A-Za-z][A-Za-z0-9_./-]*");
-
-  private static final int FLOW_CHARS_MAX = 100;
-
   private final Map<String, Object> root = new LinkedHashMap<>();
 
   /** Sets a value. Maps on the way are created. */
@@ -61,64 +53,6 @@ final class SettingsTree {
 
   /** Returns the settings as YAML. */
   String yaml() {
-    StringBuilder yaml = new StringBuilder();
-    write(yaml, "", root);
-    return yaml.toString();
-  }
-
-  private static void write(StringBuilder yaml, String indent, Map<?, ?> map) {
-    map.forEach(
-        (key, value) -> {
-          yaml.append(indent).append(scalar(String.valueOf(key))).append(':');
-          String flow = flow(value);
-          if (value instanceof Map<?, ?> inner
-              && (indent.isEmpty() || flow.length() > FLOW_CHARS_MAX)) {
-            yaml.append('\n');
-            write(yaml, indent + "  ", inner);
-          } else if (value instanceof List<?> list && hasMaps(list)) {
-            yaml.append('\n');
-            list.forEach(
-                entry -> yaml.append(indent).append("  - ").append(flow(entry)).append('\n'));
-          } else {
-            yaml.append(' ').append(flow).append('\n');
-          }
-        });
-  }
-
-  private static boolean hasMaps(List<?> list) {
-    return list.stream().anyMatch(entry -> entry instanceof Map);
-  }
-
-  private static String flow(Object value) {
-    return switch (value) {
-      case Map<?, ?> map when map.isEmpty() -> "{}";
-      case Map<?, ?> map ->
-          map.entrySet().stream()
-              .map(entry -> scalar(String.valueOf(entry.getKey())) + ": " + flow(entry.getValue()))
-              .collect(Collectors.joining(", ", "{ ", " }"));
-      case List<?> list ->
-          list.stream().map(SettingsTree::flow).collect(Collectors.joining(", ", "[", "]"));
-      case String text -> scalar(text);
-      default -> String.valueOf(value);
-    };
-  }
-
-  private static String scalar(String text) {
-    if (PLAIN.matcher(text).matches()) {
-      return text;
-    }
-    StringBuilder quoted = new StringBuilder("\"");
-    text.codePoints()
-        .forEach(
-            c -> {
-              if (c == '"' || c == '\\') {
-                quoted.append('\\').appendCodePoint(c);
-              } else if (c < ' ' || c == 0x7f) {
-                quoted.append("\\x%02x".formatted(c));
-              } else {
-                quoted.appendCodePoint(c);
-              }
-            });
-    return quoted.append('"').toString();
+    return YamlWriter.write(root);
   }
 }
