@@ -25,7 +25,6 @@ final class SettingKeys {
       access: { auth: {}, config: {} }
       zones: { x: { pool: [ { warmup: {} } ], routingHeaders: { x: y }, receivers: { x: {} }, auth: {} } }
       receivers: { x: {} }
-      throttles: { x: {} }
       quotas: { accounts: { x: {} }, senderDomains: { x: {} } }
       webhooks: { endpoints: { x: {} } }
       hooks: { plugins: { x: {} }, scripts: { x: {} }, http: { x: {} }, checks: { x: {} } }

@@ -156,11 +156,7 @@ final class PoolAndThrottleRefusalTest {
       quoteCharacter = '~',
       value = {
         "a.example: 5/second|a.example: expected keys and values, found '5/second'",
-        "a.example: {}|a.example: limits nothing; give rate, like 600/minute, or connections, or"
-            + " both",
-        "a.example:|a.example: limits nothing; give rate, like 600/minute, or connections, or both",
-        "a.example: {per: zone}|a.example: limits nothing; give rate, like 600/minute, or"
-            + " connections, or both",
+        "a.example:|a.example: sets nothing; give a setting, like rate: 600/minute",
         "a.example: {burst: 5}|a.example.burst: needs a rate; set rate too",
         "a.example: {burst: 5, connections: 5}|a.example.burst: needs a rate; set rate too",
         "a.example: {rate: 5/second, burst: 0}|a.example.burst: 0 is not in 1 to 1000000000",
@@ -186,18 +182,18 @@ final class PoolAndThrottleRefusalTest {
       })
   void a_throttle_that_cannot_be_used_is_refused(String entry, String message) {
     assertThatExceptionOfType(ConfigException.class)
-        .isThrownBy(() -> ClusterDocumentYaml.parse("throttles:\n  " + entry + "\n", "f"))
+        .isThrownBy(() -> ClusterDocumentYaml.parse("receivers:\n  " + entry + "\n", "f"))
         .satisfies(
             refused ->
                 assertThat(String.valueOf(refused.getMessage()).lines())
-                    .contains("f:2: throttles." + message));
+                    .contains("f:2: receivers." + message));
   }
 
   @Test
   void a_domain_has_one_entry_in_whatever_spelling() throws ConfigException {
     assertRefused(
         """
-        throttles:
+        receivers:
           gmail.com: { rate: 600/minute }
           "*.b\u00fccher.example": { connections: 5 }
           "mx:MX.example": { connections: 5 }
@@ -206,17 +202,17 @@ final class PoolAndThrottleRefusalTest {
           "mx:mx.example": { connections: 5 }
         """,
         """
-        f:5: throttles.GMail.com: is the same name as 'gmail.com' in line 2; keep one
-        f:6: throttles.*.xn--bcher-kva.example: is the same name as '*.b\u00fccher.example' in line 3; keep one
-        f:7: throttles.mx:mx.example: is the same name as 'mx:MX.example' in line 4; keep one\
+        f:5: receivers.GMail.com: is the same name as 'gmail.com' in line 2; keep one
+        f:6: receivers.*.xn--bcher-kva.example: is the same name as '*.b\u00fccher.example' in line 3; keep one
+        f:7: receivers.mx:mx.example: is the same name as 'mx:MX.example' in line 4; keep one\
         """
             .stripIndent());
     assertThat(
             ClusterDocumentYaml.parse(
-                    "throttles: { A.example: { connections: 1 }, '*.a.example': { connections: 2 },"
+                    "receivers: { A.example: { connections: 1 }, '*.a.example': { connections: 2 },"
                         + " 'mx:a.example': { connections: 3 } }",
                     "f")
-                .throttles()
+                .receivers()
                 .entries())
         .containsOnlyKeys("a.example", "*.a.example", "mx:a.example");
   }
@@ -229,7 +225,7 @@ final class PoolAndThrottleRefusalTest {
             .mapToObj(n -> "d" + n + ".de: {connections: 1}")
             .collect(Collectors.joining("\n  "));
     assertRefused(
-        "throttles:\n  " + entries, "f:100002: throttles.d100000.de: more than 100000 throttles");
+        "receivers:\n  " + entries, "f:100002: receivers.d100000.de: more than 100000 receivers");
   }
 
   @ParameterizedTest
@@ -253,7 +249,7 @@ final class PoolAndThrottleRefusalTest {
               - { address: 192.0.2.10, weight: 3 }
               - { address: 192.0.2.10, wieght: 3 }
             throttle: 100
-        throttles:
+        receivers:
           default: { burst: 3 }
         """,
         """
@@ -261,7 +257,7 @@ final class PoolAndThrottleRefusalTest {
         f:6: zones.bulk.pool[1].wieght: unknown key; did you mean weight?
         f:6: zones.bulk.pool[1].address: 192.0.2.10 is already in this pool, in line 5; to use it more often, increase its weight
         f:7: zones.bulk.throttle: '100' is not a rate; write a number of 1 to 1000000000 and second, minute, hour or day, like 600/minute
-        f:9: throttles.default.burst: needs a rate; set rate too\
+        f:9: receivers.default.burst: needs a rate; set rate too\
         """
             .stripIndent());
   }

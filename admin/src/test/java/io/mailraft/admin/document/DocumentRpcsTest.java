@@ -270,11 +270,11 @@ class DocumentRpcsTest {
         Status.Code.INVALID_ARGUMENT,
         """
         cluster.yaml:2: zones.eu.connections: 0 is not in 1 to 100000
-        cluster.yaml:3: throttle: unknown key; did you mean throttles?\
+        cluster.yaml:3: receiver: unknown key; did you mean receivers?\
         """,
         () ->
             apply(
-                "zones:\n  eu: { connections: 0 }\nthrottle: 5\n",
+                "zones:\n  eu: { connections: 0 }\nreceiver: 5\n",
                 request -> request.setName("cluster.yaml")));
     assertRejected(
         Status.Code.INVALID_ARGUMENT, "cluster document:1: invalid YAML", () -> apply("zones: {"));

@@ -8,9 +8,7 @@ import io.mailraft.config.hook.WebhookReader;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.quota.QuotaReader;
 import io.mailraft.config.receiver.ReceiverReader;
-import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.ReplyRuleReader;
-import io.mailraft.config.receiver.ThrottleReader;
 import io.mailraft.config.rewriting.RewritingReader;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.EnumNames;
@@ -41,9 +39,7 @@ public final class ClusterDocumentReader {
     ClusterDocumentSettings settings =
         new ClusterDocumentSettings(
             zones,
-            new ReceiverTable(
-                ReceiverReader.receivers(root.section("receivers"), Optional.empty()),
-                ThrottleReader.throttles(root.section("throttles"))),
+            ReceiverReader.receivers(root.section("receivers"), Optional.empty()),
             QuotaReader.quotas(root.section("quotas")),
             root.duration(
                 "blocklistPause", ClusterDocumentSettings.BLOCKLIST_PAUSE, PAUSE_MIN, PAUSE_MAX),

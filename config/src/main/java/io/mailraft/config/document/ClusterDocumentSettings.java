@@ -11,7 +11,6 @@ import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.ReplyRule;
 import io.mailraft.config.receiver.Throttle;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.config.rewriting.Rewriting;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.ReceiverResolver;
@@ -29,8 +28,7 @@ import java.util.stream.Stream;
  * Parsed cluster document.
  *
  * @param zones by name, in the order of the document; always contains {@code default}
- * @param receivers settings by recipient domain and MX host, from {@code receivers} and {@code
- *     throttles}
+ * @param receivers settings by recipient domain and MX host
  * @param quotas limits by account and sender domain
  * @param blocklistPause time for which a source is not used for a site that reported it as
  *     blocklisted
@@ -61,7 +59,7 @@ public record ClusterDocumentSettings(
 
   /** The settings of a cluster without a document. */
   public static final ClusterDocumentSettings NONE =
-      new ClusterDocumentSettings(Map.of(), new Throttles(Map.of()), BLOCKLIST_PAUSE);
+      new ClusterDocumentSettings(Map.of());
 
   public ClusterDocumentSettings {
     // A copy that keeps the order of the document, as Map.copyOf does not.
@@ -121,17 +119,13 @@ public record ClusterDocumentSettings(
     return names;
   }
 
-  /** Settings with defaults for all other keys. */
-  public ClusterDocumentSettings(
-      Map<String, ZoneConfig> zones,
-      ReceiverTable receivers,
-      Quotas quotas,
-      Duration blocklistPause) {
+  /** Creates settings with defaults for all keys except {@code zones}. */
+  public ClusterDocumentSettings(Map<String, ZoneConfig> zones) {
     this(
         zones,
-        receivers,
-        quotas,
-        blocklistPause,
+        ReceiverTable.NONE,
+        Quotas.NONE,
+        BLOCKLIST_PAUSE,
         Optional.empty(),
         Webhooks.NONE,
         List.of(),
@@ -140,11 +134,6 @@ public record ClusterDocumentSettings(
         Optional.empty(),
         HookSettings.NONE,
         Rewriting.NONE);
-  }
-
-  /** Returns the section {@code throttles}. */
-  public Throttles throttles() {
-    return receivers.throttles();
   }
 
   /** Returns whether mail of a sender domain is forwarded mail in a zone (SRS). */
@@ -216,9 +205,4 @@ public record ClusterDocumentSettings(
         receivers);
   }
 
-  /** Settings without quotas and {@code receivers}. */
-  public ClusterDocumentSettings(
-      Map<String, ZoneConfig> zones, Throttles throttles, Duration blocklistPause) {
-    this(zones, new ReceiverTable(Map.of(), throttles), Quotas.NONE, blocklistPause);
-  }
 }

@@ -124,7 +124,7 @@ public final class ClusterDocumentYaml {
   private static boolean isShown(Setting setting) {
     return !setting.origin().equals(Setting.DEFAULT)
         || !(setting.key().startsWith("receivers.")
-            || setting.key().startsWith("throttles.")
+            
             || setting.key().startsWith("quotas.")
             || setting.key().contains(".receivers."));
   }

@@ -6,22 +6,19 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 
 /**
- * One section {@code receivers}, with the section {@code throttles} whose limits apply where {@code
- * receivers} has none. Finds the entries that match a domain or its MX hosts. Immutable.
+ * One section {@code receivers}. Finds the entries that match a domain or its MX hosts. Immutable.
  */
 public final class ReceiverTable {
   /** A table without entries. */
-  public static final ReceiverTable NONE = new ReceiverTable(Map.of(), Throttles.NONE);
+  public static final ReceiverTable NONE = new ReceiverTable(Map.of());
 
   /** Order of patterns for several names: exact names first, then the longest wildcard. */
   private static final Comparator<DomainPattern> MOST_SPECIFIC_FIRST =
@@ -29,7 +26,6 @@ public final class ReceiverTable {
           .thenComparingInt(pattern -> -pattern.domain().length());
 
   private final Map<String, Receiver> entries;
-  private final Throttles throttles;
   private final Map<DomainPattern, Rules> domains = new HashMap<>();
   private final Map<DomainPattern, Rules> hosts = new HashMap<>();
   private final Map<String, Rules> rules = new HashMap<>();
@@ -39,10 +35,9 @@ public final class ReceiverTable {
   private final Optional<RetrySchedule> hostRetryMax;
 
   /**
-   * Limits and settings of the sections for one pattern.
+   * Limits and settings of one entry.
    *
-   * @param rate limits that contain the rate. If they contain none, the rate is unlimited: no less
-   *     specific entry applies. Empty if the pattern does not define the rate
+   * @param rate limits that contain the rate; empty if the entry has no rate
    * @param connections the same for the number of connections
    * @param settings all other settings
    */
@@ -54,15 +49,10 @@ public final class ReceiverTable {
 
   /**
    * @param entries by pattern, in the order of the section
-   * @param throttles section {@code throttles}; an entry defines both limits of its pattern, even
-   *     if it has only one of them
    */
-  public ReceiverTable(Map<String, Receiver> entries, Throttles throttles) {
+  public ReceiverTable(Map<String, Receiver> entries) {
     this.entries = Collections.unmodifiableMap(new LinkedHashMap<>(entries));
-    this.throttles = throttles;
-    Set<String> patterns = new HashSet<>(entries.keySet());
-    patterns.addAll(throttles.entries().keySet());
-    patterns.forEach(this::add);
+    entries.forEach(this::add);
     this.connectionsMin =
         rules.values().stream()
             .flatMap(found -> found.connections().stream())
@@ -77,16 +67,13 @@ public final class ReceiverTable {
     this.hostRetryMax = hostMax(ReceiverKey.RETRY, RetrySchedule::longer);
   }
 
-  private void add(String pattern) {
-    Optional<Receiver> receiver = Optional.ofNullable(entries.get(pattern));
-    Optional<Throttle> limits = receiver.flatMap(Receiver::limits);
-    Optional<Throttle> throttle = throttles.entry(pattern);
+  private void add(String pattern, Receiver receiver) {
     Rules found =
         new Rules(
             pattern,
-            limits.filter(own -> own.rate().isPresent()).or(() -> throttle),
-            limits.filter(own -> own.connections().isPresent()).or(() -> throttle),
-            receiver.map(Receiver::settings).orElse(ReceiverSettings.BUILT_IN));
+            receiver.limits().filter(own -> own.rate().isPresent()),
+            receiver.limits().filter(own -> own.connections().isPresent()),
+            receiver.settings());
     rules.put(pattern, found);
     if (pattern.startsWith(Throttle.MX)) {
       hosts.put(DomainPattern.parse(pattern.substring(Throttle.MX.length())), found);
@@ -102,11 +89,6 @@ public final class ReceiverTable {
   /** Returns the entries of {@code receivers} by pattern, in the order of the section. */
   public Map<String, Receiver> entries() {
     return entries;
-  }
-
-  /** Returns the section {@code throttles}. */
-  public Throttles throttles() {
-    return throttles;
   }
 
   public boolean isEmpty() {
@@ -196,16 +178,16 @@ public final class ReceiverTable {
   public boolean equals(Object other) {
     return other instanceof ReceiverTable table
         && table.entries.equals(entries)
-        && table.throttles.equals(throttles);
+        ;
   }
 
   @Override
   public int hashCode() {
-    return 31 * entries.hashCode() + throttles.hashCode();
+    return entries.hashCode();
   }
 
   @Override
   public String toString() {
-    return entries.values() + " " + throttles;
+    return entries.values().toString();
   }
 }

@@ -1,7 +1,6 @@
 package io.mailraft.config.zone;
 
 import io.mailraft.config.problem.Setting;
-import io.mailraft.config.receiver.Receiver;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -27,8 +26,7 @@ import java.util.stream.Stream;
  *
  * <p>Each key is resolved on its own. The most specific pattern that has the key applies: the
  * domain, then its wildcards, then MX hosts and their wildcards, then {@code default}. For the same
- * pattern, {@code receivers} of the zone come first, then {@code receivers} of the document, then
- * {@code throttles}. The key {@code tls} of the zone comes before {@code default}. Limits are
+ * pattern, {@code receivers} of the zone come first, then {@code receivers} of the document. The key {@code tls} of the zone comes before {@code default}. Limits are
  * counted, so those for a domain and for its MX hosts both apply.
  */
 public final class ReceiverResolver {
@@ -177,14 +175,14 @@ public final class ReceiverResolver {
                       new Setting(
                           "rate",
                           rate + ", burst " + limits.burst() + ", " + scope(limits),
-                          origin(limits, true))));
+                          origin(limits))));
       limits
           .connections()
           .ifPresent(
               most ->
                   values.add(
                       new Setting(
-                          "connections", most + ", " + scope(limits), origin(limits, false))));
+                          "connections", most + ", " + scope(limits), origin(limits))));
     }
     List<ReceiverTable.Rules> matching =
         new ArrayList<>(ReceiverTable.matching(tables, List.of(domain), false));
@@ -223,7 +221,7 @@ public final class ReceiverResolver {
     return "per " + EnumNames.of(limits.per());
   }
 
-  private String origin(Throttle limits, boolean ofRate) {
+  private static String origin(Throttle limits) {
     if (ReceiverActions.isSlowDown(limits)) {
       return "automatic action";
     }
@@ -232,12 +230,7 @@ public final class ReceiverResolver {
     if (ofZone.isPresent()) {
       return "zones." + ofZone.get() + ".receivers." + pattern;
     }
-    boolean inReceivers =
-        Optional.ofNullable(general.entries().get(pattern))
-            .flatMap(Receiver::limits)
-            .filter(own -> ofRate ? own.rate().isPresent() : own.connections().isPresent())
-            .isPresent();
-    return (inReceivers ? "receivers." : "throttles.") + pattern;
+    return "receivers." + pattern;
   }
 
   private static Optional<Throttle> first(

@@ -2,8 +2,6 @@ package io.mailraft.config.zone;
 
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.receiver.ReceiverReader;
-import io.mailraft.config.receiver.ReceiverTable;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.value.TextForm;
@@ -53,9 +51,7 @@ public final class ZoneReader {
             routing.read(name, section),
             pools.read(name, section),
             section.value("throttle", Rate::parse),
-            new ReceiverTable(
-                ReceiverReader.receivers(section.section("receivers"), Optional.of(name)),
-                Throttles.NONE),
+            ReceiverReader.receivers(section.section("receivers"), Optional.of(name)),
             ZoneSecurityReader.read(section));
     section.end();
     return zone;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.receiver.Throttle;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.value.Rate;
@@ -32,7 +31,7 @@ final class ClusterDocumentYamlTest {
       new PoolSource(InetAddress.ofLiteral("192.0.2.10"), Optional.empty(), 1, Optional.empty());
 
   @Test
-  void the_example_of_the_issue_is_taken() throws ConfigException {
+  void pools_routing_and_limits_are_read() throws ConfigException {
     ClusterDocumentSettings settings =
         ClusterDocumentYaml.parse(
             """
@@ -49,7 +48,7 @@ final class ClusterDocumentYamlTest {
                 recipientDomains: [gmail.com]
                 originAddresses: [10.0.0.0/8]
                 poolHash: none                        # none | from | recipient-domain
-            throttles:
+            receivers:
               gmail.com: { rate: 600/minute, burst: 20, connections: 10, per: cluster }
               "mx:*.protection.outlook.com": { rate: 50/second }
               default: { connections: 5, per: zone }
@@ -82,7 +81,8 @@ final class ClusterDocumentYamlTest {
                     ZonePool.Ipv6.AUTO,
                     ZonePool.PoolHash.NONE),
                 Optional.of(new Rate(100, Duration.ofSeconds(1)))));
-    assertThat(settings.throttles().entries().values())
+    assertThat(settings.receivers().entries().values())
+.map(receiver -> receiver.limits().orElseThrow())
         .containsExactly(
             new Throttle(
                 "gmail.com",
@@ -151,7 +151,7 @@ final class ClusterDocumentYamlTest {
         "{version: 7, zones: {eu: {}}}",
         "{zones: {eu: {}}, version: 7}",
         "{zones: {eu: {}}, version: 7, }\n",
-        "--- { # ours\n zones: {eu: {}}, # \ud83d\ude00\n version: 7,\n throttles: {} }\n",
+        "--- { # ours\n zones: {eu: {}}, # \ud83d\ude00\n version: 7,\n receivers: {} }\n",
         "{\"version\": 7,\"zones\":{\"eu\":null}}",
         "version: 7",
         "{version: 7}",
@@ -208,7 +208,7 @@ final class ClusterDocumentYamlTest {
     String text =
         """
         zones: { eu: { throttle: 5/hour } }
-        throttles: { a.example: { connections: 3 } }
+        receivers: { a.example: { connections: 3 } }
         blocklistPause: 90s
         """;
     assertThat(ConfigLoader.parse(text, "f").document())
@@ -225,7 +225,7 @@ final class ClusterDocumentYamlTest {
     List<String> names = new ArrayList<>(List.of("z", "a", "default"));
     Map<String, ZoneConfig> zones = new LinkedHashMap<>();
     names.forEach(name -> zones.put(name, new ZoneConfig(name, 1, Optional.empty(), 25)));
-    ClusterDocumentSettings settings = new ClusterDocumentSettings(zones, Throttles.NONE, ClusterDocumentSettings.BLOCKLIST_PAUSE);
+    ClusterDocumentSettings settings = new ClusterDocumentSettings(zones);
     zones.clear();
     assertThat(settings.zones().keySet()).containsExactlyElementsOf(names);
   }

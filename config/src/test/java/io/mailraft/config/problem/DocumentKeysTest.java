@@ -151,8 +151,8 @@ final class DocumentKeysTest {
     assertThat(known())
         .containsEntry("zones.*.pool[].warmup.perDay", true)
         .containsEntry("quotas.accounts.*.unlimited", true)
-        .containsEntry("throttles.*.per=zone", true)
-        .containsEntry("throttles.*.per=source", false);
+        .containsEntry("receivers.*.per=zone", true)
+        .containsEntry("receivers.*.per=source", false);
   }
 
   @Test

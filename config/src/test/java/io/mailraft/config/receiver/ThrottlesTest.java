@@ -2,6 +2,8 @@ package io.mailraft.config.receiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.document.ClusterDocumentSettings;
+import java.util.Objects;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.Rate;
@@ -15,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ThrottlesTest {
   private static final String DOCUMENT =
       """
-      throttles:
+      receivers:
         example.com: { connections: 1 }
         "*.example.com": { connections: 2 }
         "*.eu.example.com": { connections: 3 }
@@ -28,9 +30,8 @@ final class ThrottlesTest {
 
   private static List<String> binding(String document, String domain, String... hosts) {
     try {
-      return ClusterDocumentYaml.parse(document, "f")
-          .throttles()
-          .of(domain, List.of(hosts))
+      ClusterDocumentSettings settings = ClusterDocumentYaml.parse(document, "f");
+ return settings.receivers(Objects.requireNonNull(settings.zones().get("default"))).of(domain, List.of(hosts)).limits()
           .stream()
           .map(Throttle::entry)
           .toList();
@@ -78,7 +79,7 @@ final class ThrottlesTest {
 
   @Test
   void without_a_default_what_is_not_named_is_not_bound() {
-    String document = "throttles: { example.com: { connections: 1 } }";
+    String document = "receivers: { example.com: { connections: 1 } }";
     assertThat(binding(document, "other.example", "mx.other.example")).isEmpty();
     assertThat(binding("", "other.example", "mx.other.example")).isEmpty();
   }
@@ -96,9 +97,8 @@ final class ThrottlesTest {
   void aRateThatSaysNoBurstHasASecondsWorth(String rate, int burst) throws ConfigException {
     assertThat(Throttle.defaultBurst(Rate.parse(rate))).isEqualTo(burst);
     Throttle throttle =
-        ClusterDocumentYaml.parse("throttles: { a.example: { rate: " + rate + " } }", "f")
-            .throttles()
-            .entry("a.example")
+        ClusterDocumentYaml.parse("receivers: { a.example: { rate: " + rate + " } }", "f")
+            .rate("a.example")
             .orElseThrow();
     assertThat(throttle.burst()).isEqualTo(burst);
   }

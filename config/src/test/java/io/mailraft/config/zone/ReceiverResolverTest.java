@@ -41,9 +41,8 @@ final class ReceiverResolverTest {
         "mx:mx1.example.net": { expireAfter: 6h }
         "mx:*.example.net": { expireAfter: 7h, connections: 7 }
         default: { commandTimeout: 8s, connections: 8 }
-      throttles:
-        old.example: { rate: 9/minute }
-        example.com: { connections: 10, per: source }
+        rate.example: { rate: 9/minute }
+        both.example: { rate: 9/minute, connections: 10, per: source }
       """;
 
   private static ReceiverResolver resolver(String document, String zone) {
@@ -91,15 +90,14 @@ final class ReceiverResolverTest {
   @CsvSource({
     // Limits of the zone count its mail separately.
     "bulk, example.com, mx.other.example, 'example.com bulk/example.com zone=bulk'",
-    "default, example.com, mx.other.example, 'example.com example.com source=192.0.2.1'",
+    "default, both.example, mx.other.example, 'both.example source=192.0.2.1'",
     // Limits for the domain and for its MX hosts are both counted.
-    "default, example.com, mx1.example.net,"
-        + " 'example.com example.com source=192.0.2.1 mx:*.example.net'",
+    "default, both.example, mx1.example.net, 'both.example source=192.0.2.1 mx:*.example.net'",
     "default, other.example, mx.other.example, 'default site=S'",
-    // An entry of throttles defines both limits, as it did before there were receivers.
-    "default, old.example, mx.other.example, 'old.example'",
+    // An entry with only a rate does not hide the connections of default.
+    "default, rate.example, mx.other.example, 'rate.example default site=S'",
     "relay, other.example, '', ''",
-    "relay, old.example, '', 'old.example'"
+    "relay, rate.example, '', 'rate.example'"
   })
   void limits_are_counted_by_the_entry_that_has_them(
       String zone, String domain, String mxHosts, String counters) {
@@ -120,15 +118,15 @@ final class ReceiverResolverTest {
             new Setting("expireAfter", "1h", "zones.bulk.receivers.example.com"),
             new Setting("commandTimeout", "8s", "receivers.default"),
             new Setting("maxMessagesPerConnection", "2", "zones.bulk.receivers.default"));
-    assertThat(resolver(DOCUMENT, "default").describe("old.example", List.of("mx.other.example")))
-        .contains(new Setting("rate", "9/minute, burst 2, per cluster", "throttles.old.example"));
+    assertThat(resolver(DOCUMENT, "default").describe("rate.example", List.of("mx.other.example")))
+        .contains(new Setting("rate", "9/minute, burst 2, per cluster", "receivers.rate.example"));
   }
 
   @Test
   void the_limit_of_a_counter_is_found_by_its_name() throws ConfigException {
     ClusterDocumentSettings settings = ClusterDocumentYaml.parse(DOCUMENT, "f");
     assertThat(settings.rate("example.com").orElseThrow().rate()).contains(Rate.parse("3/minute"));
-    assertThat(settings.connections("example.com source=192.0.2.1").orElseThrow().connections())
+    assertThat(settings.connections("both.example source=192.0.2.1").orElseThrow().connections())
         .hasValue(10);
     assertThat(settings.connections("bulk/example.com zone=bulk").orElseThrow().connections())
         .hasValue(1);

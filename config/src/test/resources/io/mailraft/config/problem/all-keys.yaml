@@ -39,8 +39,6 @@ zones:
         maxMessagesPerConnection: 100
         maxRecipientsPerTransaction: 50
         tls: require
-throttles:
-  example.org: { rate: 600/minute, burst: 20, connections: 10, per: zone }
 receivers:
   example.org:
     rate: 600/minute

@@ -2,8 +2,8 @@ package io.mailraft.delivery.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.Throttle.Scope;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.testkit.FakeDnsServer;
@@ -70,7 +70,7 @@ class AssignmentChangeTest {
     assertThat(dots.tryAcquire(OPEN, Rig.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
-  private static ZoneAssignment with(ZoneAssignment plan, int connections, Throttles throttles) {
+  private static ZoneAssignment with(ZoneAssignment plan, int connections, ReceiverTable throttles) {
     return new ZoneAssignment(
         plan.config(),
         connections,
@@ -137,9 +137,9 @@ class AssignmentChangeTest {
         Rig rig = Rig.byMx(sink.port(), dns.port()).connections(20).start()) {
       hosts(dns);
       fill(rig);
-      rig.plan(with(rig.plan(), OPEN - 1, Throttles.NONE));
+      rig.plan(with(rig.plan(), OPEN - 1, ReceiverTable.NONE));
       assertThat(rig.engine.isWithinAssignments()).isFalse();
-      rig.plan(with(rig.plan(), OPEN, Throttles.NONE));
+      rig.plan(with(rig.plan(), OPEN, ReceiverTable.NONE));
       assertThat(rig.engine.isWithinAssignments()).isTrue();
       rig.engine.zones(Map.of());
       ends(rig);

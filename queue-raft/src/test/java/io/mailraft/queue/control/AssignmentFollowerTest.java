@@ -125,13 +125,13 @@ class AssignmentFollowerTest {
     BlockingQueue<NodeAssignment> received = new LinkedBlockingQueue<>();
     try (AssignmentFollower follower = new AssignmentFollower(stateMachine, "n1")) {
       follower.start(listener(received::add), reported::add);
-      apply(TURN, join("n1"), document(0, "throttles: { gmail.com: { connections: 2 } }"));
+      apply(TURN, join("n1"), document(0, "receivers: { gmail.com: { connections: 2 } }"));
       awaitReported();
       received.clear();
       apply(TURN, document(1, "{"));
-      assertThat(next(received, 1).settings().throttles().entries()).containsKey("gmail.com");
+      assertThat(next(received, 1).settings().receivers().entries()).containsKey("gmail.com");
       long unread = index;
-      apply(TURN, document(2, "throttles: { gmail.com: { connections: 1 } }"));
+      apply(TURN, document(2, "receivers: { gmail.com: { connections: 1 } }"));
       assertThat(reported.poll(60, TimeUnit.SECONDS)).isGreaterThan(unread);
     }
   }
@@ -159,13 +159,13 @@ class AssignmentFollowerTest {
           TURN,
           join("n1"),
           join("n2"),
-          document(0, "throttles: { gmail.com: { connections: 2 } }"));
+          document(0, "receivers: { gmail.com: { connections: 2 } }"));
       awaitReported();
       int before = assignments.get();
       apply(2 * TURN);
       awaitReported();
       assertThat(assignments).as("enough for both").hasValue(before);
-      apply(2 * TURN, document(1, "throttles: { gmail.com: { connections: 1 } }"));
+      apply(2 * TURN, document(1, "receivers: { gmail.com: { connections: 1 } }"));
       awaitReported();
       before = assignments.get();
       apply(3 * TURN);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZonePool;
@@ -52,7 +51,7 @@ final class ShareHandoverTest {
     Map<String, ZoneConfig> byName = new LinkedHashMap<>();
     Arrays.stream(zones).forEach(zone -> byName.put(zone.name(), zone));
     return new ClusterDocumentSettings(
-        byName, Throttles.NONE, ClusterDocumentSettings.BLOCKLIST_PAUSE);
+        byName);
   }
 
   private static NodeRecord node(int number, long epoch, String... sources) {

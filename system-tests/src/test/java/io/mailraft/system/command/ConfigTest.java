@@ -221,14 +221,14 @@ class ConfigTest {
         apply(
             one,
             get(one).replace("\nzones:\n", "\nzones:\n  us:\n    pool: [{ address: 224.0.0.1 }]\n")
-                + "throttles: { a.example: {} }\n");
+                + "receivers: { a.example: {} }\n");
     assertThat(wrong.code()).isEqualTo(2);
     long lines = get(one).lines().count();
     assertThat(wrong.err().lines())
         .containsExactly(
             "%s:%d: zones.us.pool[0].address: 224.0.0.1 is not a usable source address; give an address of a node"
                 .formatted(directory.resolve("cluster.yaml"), 4),
-            "%s:%d: throttles.a.example: limits nothing; give rate, like 600/minute, or connections, or both"
+            "%s:%d: receivers.a.example: sets nothing; give a setting, like rate: 600/minute"
                 .formatted(directory.resolve("cluster.yaml"), lines + 3));
 
     CommandResult dry = apply(other, withZone(get(other), "us", "us.example"), "--dry-run");

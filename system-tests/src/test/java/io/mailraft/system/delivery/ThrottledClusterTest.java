@@ -23,7 +23,7 @@ class ThrottledClusterTest {
   private static final int BURST = 8;
 
   private static String document() {
-    return "zones: { default: { connections: 60, host: 127.0.0.1, port: ${port} } }\nthrottles:\n"
+    return "zones: { default: { connections: 60, host: 127.0.0.1, port: ${port} } }\nreceivers:\n"
         + IntStream.range(0, DOMAINS)
             .mapToObj(
                 n -> "  d%d.example: { rate: %d/second, burst: %d }".formatted(n, RATE, BURST))
@@ -98,7 +98,7 @@ class ThrottledClusterTest {
     String document =
         """
         zones: { default: { connections: 20, host: 127.0.0.1, port: ${port} } }
-        throttles:
+        receivers:
           slow.example: { rate: 1/minute }
         """;
     try (ZoneRun run = ZoneRun.start(3, document)) {
@@ -146,7 +146,7 @@ class ThrottledClusterTest {
         """
         zones:
           default: { connections: 60, host: 127.0.0.1, port: ${port}, throttle: 50/second }
-        throttles:
+        receivers:
           few.example: { connections: 4, per: cluster }
         """;
     try (ZoneRun run = ZoneRun.start(3, document)) {

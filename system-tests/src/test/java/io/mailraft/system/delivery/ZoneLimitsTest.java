@@ -98,7 +98,7 @@ class ZoneLimitsTest {
       dead: { %5$s }
       busy: { %6$s, connections: 30, pool: [ { address: 127.0.0.13 } ] }
       mx: { port: %7$d }
-    throttles:
+    receivers:
       cluster.example: { connections: 4 }
       zone.example: { connections: 3, per: zone }
       source.example: { connections: 2, per: source }

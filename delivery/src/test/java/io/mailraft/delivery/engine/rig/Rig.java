@@ -2,14 +2,14 @@ package io.mailraft.delivery.engine.rig;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.receiver.Receiver;
+import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.node.DeliveryConfig;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
-import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.RetrySchedule;
 import io.mailraft.config.receiver.Throttle;
-import io.mailraft.config.receiver.Throttles;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.Rate;
@@ -135,7 +135,7 @@ public final class Rig implements AutoCloseable {
         zone,
         zone.connections(),
         zone.pool().sources(),
-        receivers(zone, Throttles.NONE),
+        receivers(zone, ReceiverTable.NONE),
         (counter, limit) -> limit,
         Duration.ofHours(6));
   }
@@ -156,7 +156,7 @@ public final class Rig implements AutoCloseable {
     private ContentConverter converter = ContentConverter.NONE;
     private Optional<Feeder> feeder = Optional.empty();
     private SendPermits permits = SendPermits.NONE;
-    private Throttles throttles = Throttles.NONE;
+    private ReceiverTable throttles = ReceiverTable.NONE;
     private ZoneAssignment.Shares shares = (counter, limit) -> limit;
     private ReturnPaths returnPaths = ReturnPaths.ORIGINAL;
     private Duration blocklistPause = Duration.ofHours(6);
@@ -372,16 +372,16 @@ public final class Rig implements AutoCloseable {
   }
 
   /** Returns the settings for receivers of a document that has only throttles. */
-  public static ReceiverResolver receivers(ZoneConfig zone, Throttles throttles) {
-    return new ReceiverResolver(zone, new ReceiverTable(Map.of(), throttles));
+  public static ReceiverResolver receivers(ZoneConfig zone, ReceiverTable throttles) {
+    return new ReceiverResolver(zone, throttles);
   }
 
-  public static Throttles throttles(Throttle... entries) {
-    Map<String, Throttle> byKey = new LinkedHashMap<>();
+  public static ReceiverTable throttles(Throttle... entries) {
+    Map<String, Receiver> byKey = new LinkedHashMap<>();
     for (Throttle entry : entries) {
-      byKey.put(entry.entry(), entry);
+      byKey.put(entry.entry(), new Receiver(entry.entry(), Optional.of(entry), ReceiverSettings.BUILT_IN));
     }
-    return new Throttles(byKey);
+    return new ReceiverTable(byKey);
   }
 
   public static Throttle rate(String entry, String rate, int burst, Throttle.Scope per) {
