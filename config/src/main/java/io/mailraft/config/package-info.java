@@ -16,9 +16,9 @@
  * A {@code MailraftConfig} from {@code ConfigLoader} needs no further check: every number is in its
  * range, the node is one of its peers, the zone {@code default} exists, and nothing listens or
  * connects beyond loopback without the setting that makes it safe. No two zones have an equal
- * routing key. The first cluster document has the meaning of the merged sources. A text keeps
- * its meaning and its comments when its {@code version} is removed or inserted. Each default is
- * defined once, in a reader, and a test asserts each one.
+ * routing key. The first cluster document has the meaning of the merged sources. A text keeps its
+ * meaning and its comments when its {@code version} is removed or inserted. Each default is defined
+ * once, in a reader, and a test asserts each one.
  *
  * <h2>Threads</h2>
  *

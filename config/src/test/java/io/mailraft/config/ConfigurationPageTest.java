@@ -2,6 +2,7 @@ package io.mailraft.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -22,8 +23,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * docs/reference/configuration.md lists every key with the default and the range that the readers
- * have.
+ * The reference pages list every key once, with the default and the range that the readers have.
  */
 final class ConfigurationPageTest {
   private static final Pattern ROW =
@@ -31,16 +31,14 @@ final class ConfigurationPageTest {
   private static final Pattern CHECKED_DEFAULT = Pattern.compile("`([^`]+)`");
   private static final Pattern RANGE = Pattern.compile("[0-9]+[A-Za-z]* to [0-9]+[A-Za-z]*");
 
-  private static final String ZONE_RECEIVERS = "zones.*.receivers.*";
-
   private record Row(String defaultValue, String range) {}
 
   private static Map<String, Row> rows() throws IOException {
-    Path page =
-        Path.of(System.getProperty("mailraft.root", ".."))
-            .resolve("docs/reference/configuration.md");
+    Path pages = Path.of(System.getProperty("mailraft.root", "..")).resolve("docs/reference");
+    List<String> lines = new ArrayList<>(Files.readAllLines(pages.resolve("configuration.md")));
+    lines.addAll(Files.readAllLines(pages.resolve("cluster-document.md")));
     Map<String, Row> rows = new TreeMap<>();
-    for (String line : Files.readAllLines(page)) {
+    for (String line : lines) {
       Matcher row = ROW.matcher(line);
       if (row.matches()) {
         assertThat(rows.put(row.group(1), new Row(row.group(2), row.group(3))))
@@ -71,20 +69,22 @@ final class ConfigurationPageTest {
   }
 
   @Test
-  void the_page_has_exactly_the_keys_of_the_readers() throws Exception {
+  void the_pages_have_exactly_the_keys_of_the_readers() throws Exception {
     Set<String> known = SettingKeys.withWords();
+    Set<String> rows = rows().keySet();
     Set<String> keys =
         known.stream()
             .filter(key -> !key.contains("="))
-            .filter(
-                key ->
-                    known.stream()
-                        .noneMatch(
-                            other -> other.startsWith(key + ".") || other.startsWith(key + "[]")))
-            // One row, because the keys are those of the section receivers.
-            .map(key -> key.startsWith(ZONE_RECEIVERS) ? ZONE_RECEIVERS : key)
+            .filter(key -> known.stream().noneMatch(other -> isBelow(other, key)))
+            // One row can stand for a list or section whose keys another page describes.
+            .map(key -> rows.stream().filter(row -> isBelow(key, row)).findAny().orElse(key))
             .collect(Collectors.toCollection(TreeSet::new));
-    assertThat(rows().keySet()).containsExactlyElementsOf(keys);
+    assertThat(Sets.difference(keys, rows)).as("keys without a row").isEmpty();
+    assertThat(Sets.difference(rows, keys)).as("rows without a key").isEmpty();
+  }
+
+  private static boolean isBelow(String key, String section) {
+    return key.startsWith(section + ".") || key.startsWith(section + "[]");
   }
 
   @Test
@@ -100,7 +100,7 @@ final class ConfigurationPageTest {
         assertThat(settings(document(key, quoted), problems))
             .as(key)
             .usingRecursiveComparison()
-.ignoringFields("documentYaml")
+            .ignoringFields("documentYaml")
             // A value that equals the default was given in only one of them.
             .withEqualsForType(ConfigurationPageTest::haveSameEffect, ReceiverSettings.class)
             .isEqualTo(settings(without, new ConfigProblems(key)));

@@ -3,17 +3,17 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.document.ClusterDocumentYaml;
-import java.util.stream.Collectors;
-import java.nio.file.Files;
 import java.io.InputStream;
-import java.util.stream.IntStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.nio.file.Path;
 import java.util.Random;
-import java.nio.charset.StandardCharsets;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,9 +23,41 @@ final class FirstDocumentTest {
   /** Parts of texts that have a meaning in YAML, or need escapes. */
   private static final List<String> PARTS =
       List.of(
-          "a", "123", "1e3", "-", "null", "true", "~", ":", ": ", " #", "\"", "'", "\\", "[", "}",
-          ",", "*", "&", "!", "|", "?", "%", "${A}", "---", " ", "\n", "\r", "\t", "\0", "\u0085",
-          "\u00a0", "\u2028", "\ufeff", "\u00fc", "\ud83d\ude00");
+          "a",
+          "123",
+          "1e3",
+          "-",
+          "null",
+          "true",
+          "~",
+          ":",
+          ": ",
+          " #",
+          "\"",
+          "'",
+          "\\",
+          "[",
+          "}",
+          ",",
+          "*",
+          "&",
+          "!",
+          "|",
+          "?",
+          "%",
+          "${A}",
+          "---",
+          " ",
+          "\n",
+          "\r",
+          "\t",
+          "\0",
+          "\u0085",
+          "\u00a0",
+          "\u2028",
+          "\ufeff",
+          "\u00fc",
+          "\ud83d\ude00");
 
   @TempDir private Path directory;
 
@@ -34,7 +66,8 @@ final class FirstDocumentTest {
     Path path = Files.writeString(directory.resolve("mailraft.yaml"), file);
     LoadedConfig loaded = ConfigLoader.load(new ConfigSources(Optional.of(path), environment));
     ClusterDocumentYaml.Parsed parsed =
-        ClusterDocumentYaml.read(ClusterDocumentYaml.withVersion(loaded.config().documentYaml(), 1), "stored");
+        ClusterDocumentYaml.read(
+            ClusterDocumentYaml.withVersion(loaded.config().documentYaml(), 1), "stored");
     assertThat(parsed.body()).isEqualTo(loaded.config().documentYaml());
     assertThat(parsed.settings()).isEqualTo(loaded.config().document());
     assertThat(parsed.settings().zones().keySet())
@@ -90,7 +123,8 @@ final class FirstDocumentTest {
 
   @Test
   void it_keeps_keys_of_all_sections() throws Exception {
-    try (InputStream in = FirstDocumentTest.class.getResourceAsStream("/io/mailraft/config/problem/all-keys.yaml")) {
+    try (InputStream in =
+        FirstDocumentTest.class.getResourceAsStream("/io/mailraft/config/problem/all-keys.yaml")) {
       String all = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
       assertThat(document(all.replace("version: 7\n", ""))).contains("\nrewriting:\n");
     }

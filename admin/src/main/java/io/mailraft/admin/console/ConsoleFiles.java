@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.ingress.http.server.SharedBody;
 import io.mailraft.ingress.http.server.WebJar;
 import java.io.ByteArrayOutputStream;
@@ -64,7 +65,9 @@ public final class ConsoleFiles {
     for (String name : new String[] {"theme.js", "style.css", "icon.svg", "third-party/htm.js"}) {
       files.put(name, WebJar.resource(FOLDER + name));
     }
-    files.put("document-keys.txt", WebJar.resource("io/mailraft/config/document-keys.txt"));
+    files.put(
+        "document-keys.txt",
+        String.join("\n", ClusterDocumentYaml.keys()).getBytes(StandardCharsets.UTF_8));
     WebJar preact = new WebJar("org.webjars.npm", "preact");
     files.put("preact.js", preact.file("dist/preact.module.js"));
     files.put("hooks.js", preact.file("hooks/dist/hooks.module.js"));

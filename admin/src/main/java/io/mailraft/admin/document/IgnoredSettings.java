@@ -1,11 +1,11 @@
 package io.mailraft.admin.document;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.queue.control.ClusterDocument;
 import com.google.common.base.Splitter;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Setting;
+import io.mailraft.queue.control.ClusterDocument;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

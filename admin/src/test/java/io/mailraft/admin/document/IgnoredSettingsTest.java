@@ -2,10 +2,10 @@ package io.mailraft.admin.document;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import io.mailraft.config.problem.ConfigException;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class IgnoredSettingsTest {
@@ -57,6 +57,6 @@ class IgnoredSettingsTest {
         .containsExactly("receivers.a.example.connections: 2 in the file, 1 in the document");
     assertThat(differences("quotas: { accounts: { default: { messages: 5/hour } } }"))
         .containsExactly(
-            "quotas.accounts.default.messages: [5/hour] in the file, absent in the document");
+            "quotas.accounts.default.messages: 5/hour in the file, absent in the document");
   }
 }

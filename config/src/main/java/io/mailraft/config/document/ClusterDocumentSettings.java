@@ -58,8 +58,7 @@ public record ClusterDocumentSettings(
   public static final Duration BLOCKLIST_PAUSE = Duration.ofHours(6);
 
   /** The settings of a cluster without a document. */
-  public static final ClusterDocumentSettings NONE =
-      new ClusterDocumentSettings(Map.of());
+  public static final ClusterDocumentSettings NONE = new ClusterDocumentSettings(Map.of());
 
   public ClusterDocumentSettings {
     // A copy that keeps the order of the document, as Map.copyOf does not.
@@ -204,5 +203,4 @@ public record ClusterDocumentSettings(
                 .orElse(ReceiverTable.NONE),
         receivers);
   }
-
 }

@@ -17,8 +17,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Reader of the cluster document as YAML text. Operators write this text, the control
- * group stores it, and every node reads it.
+ * Reader of the cluster document as YAML text. Operators write this text, the control group stores
+ * it, and every node reads it.
  */
 public final class ClusterDocumentYaml {
   /** Maximum size of a document in UTF-8, in bytes. A log record is limited to 8 MiB. */
@@ -56,6 +56,11 @@ public final class ClusterDocumentYaml {
    */
   public static ClusterDocumentSettings parse(String yaml, String name) throws ConfigException {
     return YamlDocument.read(yaml, name, ClusterDocumentYaml::settings);
+  }
+
+  /** Returns the sorted paths of all keys and values, as {@link DocumentKeys} describes them. */
+  public static Set<String> keys() {
+    return YamlDocument.keys(ClusterDocumentYaml::settings);
   }
 
   /** As {@link #parse}, and separates the version from the rest of the text. */
@@ -124,7 +129,6 @@ public final class ClusterDocumentYaml {
   private static boolean isShown(Setting setting) {
     return !setting.origin().equals(Setting.DEFAULT)
         || !(setting.key().startsWith("receivers.")
-            
             || setting.key().startsWith("quotas.")
             || setting.key().contains(".receivers."));
   }
@@ -158,5 +162,4 @@ public final class ClusterDocumentYaml {
   public static String withVersion(String body, long version) {
     return VersionKeyEditor.with(body, version);
   }
-
 }

@@ -29,6 +29,7 @@ public final class ConfigProblems {
   private final List<Setting> settings = new ArrayList<>();
   private final Set<String> areas = new TreeSet<>();
   private boolean notesSettings = true;
+  private boolean listsKeys;
   private int unnamed;
 
   /**
@@ -43,6 +44,21 @@ public final class ConfigProblems {
    */
   public ConfigProblems(SourceLines sources) {
     this.sources = sources;
+  }
+
+  /** Returns the problems of a reading that only {@linkplain #listsKeys lists the keys}. */
+  public static ConfigProblems listingKeys() {
+    ConfigProblems problems = new ConfigProblems("keys");
+    problems.listsKeys = true;
+    return problems;
+  }
+
+  /**
+   * Returns whether the reading only finds out which keys the readers support. Each section then
+   * appears to be present, with one entry.
+   */
+  public boolean listsKeys() {
+    return listsKeys;
   }
 
   /** Returns the name of the first source. */

@@ -3,7 +3,9 @@ package io.mailraft.config.problem;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Keys and values of one text, with the format level that each of them requires of the cluster
@@ -23,8 +25,7 @@ public final class DocumentKeys {
   /** Highest format level that a key or value of this version requires. */
   public static final int LEVEL = SINCE.values().stream().max(Integer::compare).orElse(0);
 
-  /** Whether the text uses a key or value, by its path. */
-  private final Map<String, Boolean> known = new TreeMap<>();
+  private final Set<String> known = new TreeSet<>();
 
   private final Map<String, NewKey> newer = new TreeMap<>();
 
@@ -65,15 +66,15 @@ public final class DocumentKeys {
 
   /** Adds a key or value that the reader supports. */
   public void add(String path, boolean used, int line) {
-    known.merge(path, used, Boolean::logicalOr);
+    known.add(path);
     int level = since.getOrDefault(path, 0);
     if (used && level > 0) {
       newer.putIfAbsent(path, new NewKey(level, path + " (line " + line + ")"));
     }
   }
 
-  /** Returns all keys and values that the reader supports, each with whether the text uses it. */
-  public Map<String, Boolean> known() {
+  /** Returns all keys and values that the reader supports. */
+  public Set<String> known() {
     return known;
   }
 

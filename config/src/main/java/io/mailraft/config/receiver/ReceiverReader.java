@@ -1,11 +1,11 @@
 package io.mailraft.config.receiver;
 
 import io.mailraft.config.value.DomainPattern;
-import java.util.OptionalInt;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.yaml.CanonicalKeys;
 import io.mailraft.config.yaml.YamlSection;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** Reader of the sections {@code receivers}: of the cluster document, and of a zone. */
 public final class ReceiverReader {
@@ -20,11 +20,12 @@ public final class ReceiverReader {
    * @param zone the zone to which the section belongs; empty for the section of the document
    */
   public static ReceiverTable receivers(YamlSection section, Optional<String> zone) {
-    return new ReceiverTable(CanonicalKeys.read(
-        section,
-        "receivers",
-        ReceiverReader::pattern,
-        (pattern, written, receivers) -> receiver(pattern, written, receivers, zone)));
+    return new ReceiverTable(
+        CanonicalKeys.read(
+            section,
+            "receivers",
+            ReceiverReader::pattern,
+            (pattern, written, receivers) -> receiver(pattern, written, receivers, zone)));
   }
 
   private static Receiver receiver(

@@ -176,9 +176,7 @@ public final class ReceiverTable {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof ReceiverTable table
-        && table.entries.equals(entries)
-        ;
+    return other instanceof ReceiverTable table && table.entries.equals(entries);
   }
 
   @Override

@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Limits on the rate and the connections to a domain or MX host, from one entry of {@code receivers}.
+ * Limits on the rate and the connections to a domain or MX host, from one entry of {@code
+ * receivers}.
  *
  * @param entry name of the entry: a domain pattern, {@code mx:} and a host pattern, or {@code
  *     default}; in {@code receivers} of a zone with the name of the zone before it, see {@link

@@ -2,7 +2,9 @@ package io.mailraft.config.yaml;
 
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.DocumentKeys;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import org.snakeyaml.engine.v2.nodes.Node;
 
@@ -45,6 +47,16 @@ public final class YamlDocument {
     T settings = reader.apply(root);
     root.end();
     return settings;
+  }
+
+  /**
+   * Returns the sorted paths of all keys that a reader requests, as {@link DocumentKeys} describes
+   * them.
+   */
+  public static Set<String> keys(Function<YamlSection, ?> reader) {
+    ConfigProblems problems = ConfigProblems.listingKeys();
+    var _ = reader.apply(YamlSection.absent(problems));
+    return problems.keys().known();
   }
 
   /** Returns the root section of a document that is parsed already. */

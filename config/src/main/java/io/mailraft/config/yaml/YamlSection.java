@@ -145,7 +145,7 @@ public final class YamlSection {
   }
 
   public boolean has(String key) {
-    return values.containsKey(key);
+    return values.containsKey(key) || problems.listsKeys();
   }
 
   /** Returns whether the file has a mapping here, or nothing. */
@@ -164,7 +164,7 @@ public final class YamlSection {
    */
   public List<String> keys() {
     keysAreNames = true;
-    return List.copyOf(values.keySet());
+    return problems.listsKeys() ? List.of("x") : List.copyOf(values.keySet());
   }
 
   /** Notes a problem at a key. */
@@ -211,6 +211,9 @@ public final class YamlSection {
   /** Returns the sections of a list; empty if the key is absent. */
   public List<YamlSection> entries(String key, int countMax) {
     addKnownKey(key);
+    if (problems.listsKeys()) {
+      return List.of(new YamlSection(location(key).entry(0), line, problems));
+    }
     Node node = values.get(key);
     if (node == null || isEmpty(node)) {
       return List.of();

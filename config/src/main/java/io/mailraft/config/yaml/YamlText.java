@@ -44,8 +44,8 @@ public final class YamlText {
   static final int FILE_BYTES_MAX = 4 << 20;
 
   /**
-   * Maximum length of a text, in characters. {@link YamlWriter} can produce a
-   * longer text than the file it was read from, and a log record is limited to 8 MiB.
+   * Maximum length of a text, in characters. {@link YamlWriter} can produce a longer text than the
+   * file it was read from, and a log record is limited to 8 MiB.
    */
   public static final int TEXT_CHARS_MAX = 7 << 20;
 

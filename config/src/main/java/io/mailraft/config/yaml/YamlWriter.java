@@ -86,11 +86,12 @@ public final class YamlWriter {
 
   /** The emitter adds quotes if the text needs them, or would be read as another type. */
   private static Node text(String text) {
-    if (!LEGIBLE.matchesAllOf(text)) {
+    int lineEnd = text.indexOf('\n');
+    // The parser rejects some literal blocks that begin with white space.
+    if (!LEGIBLE.matchesAllOf(text) || (lineEnd >= 0 && Character.isWhitespace(text.charAt(0)))) {
       return new ScalarNode(Tag.STR, text, ScalarStyle.DOUBLE_QUOTED);
     }
-    return new ScalarNode(
-        Tag.STR, text, text.indexOf('\n') < 0 ? ScalarStyle.PLAIN : ScalarStyle.LITERAL);
+    return new ScalarNode(Tag.STR, text, lineEnd < 0 ? ScalarStyle.PLAIN : ScalarStyle.LITERAL);
   }
 
   private static FlowStyle style(Node collection) {

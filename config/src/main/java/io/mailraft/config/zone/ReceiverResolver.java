@@ -26,8 +26,9 @@ import java.util.stream.Stream;
  *
  * <p>Each key is resolved on its own. The most specific pattern that has the key applies: the
  * domain, then its wildcards, then MX hosts and their wildcards, then {@code default}. For the same
- * pattern, {@code receivers} of the zone come first, then {@code receivers} of the document. The key {@code tls} of the zone comes before {@code default}. Limits are
- * counted, so those for a domain and for its MX hosts both apply.
+ * pattern, {@code receivers} of the zone come first, then {@code receivers} of the document. The
+ * key {@code tls} of the zone comes before {@code default}. Limits are counted, so those for a
+ * domain and for its MX hosts both apply.
  */
 public final class ReceiverResolver {
   private final ZoneConfig zone;
@@ -181,8 +182,7 @@ public final class ReceiverResolver {
           .ifPresent(
               most ->
                   values.add(
-                      new Setting(
-                          "connections", most + ", " + scope(limits), origin(limits))));
+                      new Setting("connections", most + ", " + scope(limits), origin(limits))));
     }
     List<ReceiverTable.Rules> matching =
         new ArrayList<>(ReceiverTable.matching(tables, List.of(domain), false));

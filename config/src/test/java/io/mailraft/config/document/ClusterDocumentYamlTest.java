@@ -82,7 +82,7 @@ final class ClusterDocumentYamlTest {
                     ZonePool.PoolHash.NONE),
                 Optional.of(new Rate(100, Duration.ofSeconds(1)))));
     assertThat(settings.receivers().entries().values())
-.map(receiver -> receiver.limits().orElseThrow())
+        .map(receiver -> receiver.limits().orElseThrow())
         .containsExactly(
             new Throttle(
                 "gmail.com",

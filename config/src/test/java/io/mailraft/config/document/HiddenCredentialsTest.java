@@ -3,11 +3,11 @@ package io.mailraft.config.document;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.InputStream;
-import java.util.Objects;
-import java.nio.charset.StandardCharsets;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.HttpUrls;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -53,7 +53,9 @@ final class HiddenCredentialsTest {
   void other_settings_stay_as_they_are() throws Exception {
     assertThat(HiddenCredentials.document("zones:   { a: {} }\n"))
         .isEqualTo("zones:   { a: {} }\n");
-    try (InputStream in = HiddenCredentialsTest.class.getResourceAsStream("/io/mailraft/config/problem/all-keys.yaml")) {
+    try (InputStream in =
+        HiddenCredentialsTest.class.getResourceAsStream(
+            "/io/mailraft/config/problem/all-keys.yaml")) {
       String all = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
       ClusterDocumentSettings settings = ClusterDocumentYaml.parse(all, "all");
       String shown = HiddenCredentials.document("# T0KEN\n" + all);

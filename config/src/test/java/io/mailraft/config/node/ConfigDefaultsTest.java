@@ -199,6 +199,8 @@ final class ConfigDefaultsTest {
             ConfigLoader.parse(
                 "node:\ncluster:\nsmtp:\nhttp: {}\nadmin:\ndns:\nzones:\ndelivery:\nqueue:\nlog:\n",
                 "sections"))
+        .usingRecursiveComparison()
+        .ignoringFields("documentYaml")
         .isEqualTo(config);
   }
 

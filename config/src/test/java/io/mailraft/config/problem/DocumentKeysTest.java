@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.mailraft.config.document.ClusterDocumentReader;
+import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.yaml.YamlDocument;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -47,12 +47,12 @@ final class DocumentKeysTest {
     return directory.resolve("document-keys-" + level + ".txt");
   }
 
-  private static List<String> problems(Map<String, Boolean> known, Release release) {
+  private static List<String> problems(Set<String> known, Release release) {
     return problems(
         known,
         release.paths(),
         release.level(),
-        known.keySet().stream().collect(Collectors.toMap(path -> path, DocumentKeys::since)));
+        known.stream().collect(Collectors.toMap(path -> path, DocumentKeys::since)));
   }
 
   private static String resource(String name) throws IOException {
@@ -61,28 +61,12 @@ final class DocumentKeysTest {
     }
   }
 
-  private static Map<String, Boolean> known() throws Exception {
-    ConfigProblems problems = new ConfigProblems("all-keys.yaml");
-    YamlDocument.read(
-        resource("all-keys.yaml"),
-        problems,
-        root -> {
-          root.integer("version", 1, 1, 100);
-          return ClusterDocumentReader.read(root);
-        });
-    problems.throwIfAny();
-    return problems.keys().known();
-  }
-
   private static List<String> problems(
-      Map<String, Boolean> known, Set<String> released, int level, Map<String, Integer> since) {
+      Set<String> known, Set<String> released, int level, Map<String, Integer> since) {
     List<String> problems = new ArrayList<>();
     known.forEach(
-        (path, used) -> {
+        path -> {
           int declared = since.getOrDefault(path, 0);
-          if (!used && !path.contains("=")) {
-            problems.add("add to all-keys.yaml: " + path);
-          }
           if (!released.contains(path) && declared != level + 1) {
             problems.add("new, so add to DocumentKeys.SINCE with " + (level + 1) + ": " + path);
           } else if (released.contains(path) && declared > level) {
@@ -90,20 +74,18 @@ final class DocumentKeysTest {
           }
         });
     released.stream()
-        .filter(path -> !known.containsKey(path))
+        .filter(path -> !known.contains(path))
         .forEach(path -> problems.add("released, so documents in use may hold it: " + path));
     return problems;
   }
 
   @Test
   void new_keys_and_words_declare_their_level() throws Exception {
-    Map<String, Boolean> known = known();
+    Set<String> known = ClusterDocumentYaml.keys();
     // The next release copies this file with packaging/test-data.
-    Files.write(
-        Files.createDirectories(Path.of("target")).resolve("document-keys.txt"), known.keySet());
+    Files.write(Files.createDirectories(Path.of("target")).resolve("document-keys.txt"), known);
     List<String> problems =
-        problems(
-            known, lastRelease(RELEASES).orElse(new Release(DocumentKeys.LEVEL, known.keySet())));
+        problems(known, lastRelease(RELEASES).orElse(new Release(DocumentKeys.LEVEL, known)));
     if (!problems.isEmpty()) {
       fail(
           "older nodes would not understand the cluster document; see docs/internals/format-changes.md:\n"
@@ -115,13 +97,13 @@ final class DocumentKeysTest {
   void after_a_release_a_change_of_the_present_keys_is_reported(@TempDir Path directory)
       throws Exception {
     assertThat(lastRelease(directory)).isEmpty();
-    Map<String, Boolean> changed = new TreeMap<>(known());
+    Set<String> changed = new TreeSet<>(ClusterDocumentYaml.keys());
     for (int level = 0; level <= DocumentKeys.LEVEL; level++) {
-      Files.write(file(directory, level), changed.keySet());
+      Files.write(file(directory, level), changed);
     }
-    String removed = changed.keySet().iterator().next();
+    String removed = changed.iterator().next();
     changed.remove(removed);
-    changed.put("added", true);
+    changed.add("added");
     assertThat(problems(changed, lastRelease(directory).orElseThrow()))
         .contains(
             "new, so add to DocumentKeys.SINCE with " + (DocumentKeys.LEVEL + 1) + ": added",
@@ -129,30 +111,35 @@ final class DocumentKeysTest {
   }
 
   @Test
-  void the_web_console_completes_all_keys_and_words() throws Exception {
-    assertThat(resource("/io/mailraft/config/document-keys.txt").lines())
-        .as("document-keys.txt; target/document-keys.txt has the present keys")
-        .containsExactlyElementsOf(known().keySet());
+  void all_keys_of_a_complete_document_are_found_without_a_sample() throws Exception {
+    ConfigProblems problems = new ConfigProblems("all-keys.yaml");
+    var _ =
+        YamlDocument.read(
+            resource("all-keys.yaml"),
+            problems,
+            root -> {
+              var _ = root.integer("version", 1, 1, 100);
+              return ClusterDocumentReader.read(root);
+            });
+    problems.throwIfAny();
+    assertThat(ClusterDocumentYaml.keys()).containsAll(problems.keys().known());
   }
 
   @Test
-  void a_forgotten_level_a_missing_sample_and_a_removed_key_are_found() {
-    Map<String, Boolean> known = Map.of("zones.*.port", true, "zones.*.pace", false);
+  void a_forgotten_level_and_a_removed_key_are_found() {
+    Set<String> known = Set.of("zones.*.port", "zones.*.pace");
     assertThat(problems(known, Set.of("zones.*.port", "zones.*.host"), 3, Map.of()))
         .containsExactly(
-            "add to all-keys.yaml: zones.*.pace",
             "new, so add to DocumentKeys.SINCE with 4: zones.*.pace",
             "released, so documents in use may hold it: zones.*.host");
-    assertThat(problems(Map.of("a", true), Set.of(), 3, Map.of("a", 4))).isEmpty();
+    assertThat(problems(Set.of("a"), Set.of(), 3, Map.of("a", 4))).isEmpty();
   }
 
   @Test
   void keys_have_stars_for_names_and_words_stand_behind_their_key() throws Exception {
-    assertThat(known())
-        .containsEntry("zones.*.pool[].warmup.perDay", true)
-        .containsEntry("quotas.accounts.*.unlimited", true)
-        .containsEntry("receivers.*.per=zone", true)
-        .containsEntry("receivers.*.per=source", false);
+    assertThat(ClusterDocumentYaml.keys())
+        .contains(
+            "zones.*.pool[].warmup.perDay", "quotas.accounts.*.unlimited", "receivers.*.per=zone");
   }
 
   @Test

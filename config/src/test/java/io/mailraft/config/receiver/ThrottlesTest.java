@@ -3,12 +3,12 @@ package io.mailraft.config.receiver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
-import java.util.Objects;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.Rate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,7 +31,10 @@ final class ThrottlesTest {
   private static List<String> binding(String document, String domain, String... hosts) {
     try {
       ClusterDocumentSettings settings = ClusterDocumentYaml.parse(document, "f");
- return settings.receivers(Objects.requireNonNull(settings.zones().get("default"))).of(domain, List.of(hosts)).limits()
+      return settings
+          .receivers(Objects.requireNonNull(settings.zones().get("default")))
+          .of(domain, List.of(hosts))
+          .limits()
           .stream()
           .map(Throttle::entry)
           .toList();

@@ -1,4 +1,4 @@
-# Every key of the cluster document at least once. DocumentKeysTest fails if a new key is missing here.
+# A document that uses all sections.
 version: 7
 zones:
   bulk:

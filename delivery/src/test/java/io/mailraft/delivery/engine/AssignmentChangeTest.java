@@ -70,7 +70,8 @@ class AssignmentChangeTest {
     assertThat(dots.tryAcquire(OPEN, Rig.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
-  private static ZoneAssignment with(ZoneAssignment plan, int connections, ReceiverTable throttles) {
+  private static ZoneAssignment with(
+      ZoneAssignment plan, int connections, ReceiverTable throttles) {
     return new ZoneAssignment(
         plan.config(),
         connections,

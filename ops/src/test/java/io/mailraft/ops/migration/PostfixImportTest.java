@@ -68,7 +68,7 @@ final class PostfixImportTest {
         "recipient_delimiter=+",
         "inet_interfaces=loopback-only");
     assertThat(PostfixImport.read(directory).nodeYaml())
-        .contains("tls: { certificate: \"/etc/ssl/certs/ssl-cert-snakeoil.pem\", key: ");
+        .contains("tls: {certificate: /etc/ssl/certs/ssl-cert-snakeoil.pem, key: ");
     // Not every machine has this certificate.
     run(tool.toString(), "-c", directory.toString(), "-e", "smtpd_tls_security_level=none");
     ImportedSettings imported = PostfixImport.read(directory);
@@ -131,10 +131,10 @@ final class PostfixImportTest {
             });
     assertThat(imported.clusterYaml())
         .contains(
-            "recipientDomains: [partner.example, \"*.partner.example\"]",
+            "recipientDomains: [partner.example, '*.partner.example']",
             "senderDomains: [shop.example]",
-            "{ address: \"192.0.2.7\", name: slow.example.com }",
-            "rate: \"30/minute\"")
+            "{address: 192.0.2.7, name: slow.example.com}",
+            "rate: 30/minute")
         .doesNotContain("s3cret");
     assertThat(imported.tasks())
         .anyMatch(task -> task.endsWith("mailraft secret set relay-smtp-provider-example"))
@@ -170,8 +170,8 @@ final class PostfixImportTest {
     ImportedSettings imported = PostfixImport.read(directory);
     assertThat(imported.clusterYaml())
         .contains(
-            "milter1: { milter: \"localhost:11332\", onError: continue }",
-            "milter2: { milter: \"unix:/var/spool/postfix/spamass/spamass.sock\", onError: continue }");
+            "milter1: {milter: 'localhost:11332', onError: continue}",
+            "milter2: {milter: 'unix:/var/spool/postfix/spamass/spamass.sock', onError: continue}");
     Rewriting rewriting = document(imported).rewriting();
     assertThat(rewriting.addresses())
         .extracting(rule -> rule.match() + " " + rule.replace())

@@ -103,12 +103,12 @@ final class ZoneMtaImportTest {
         .satisfies(zone -> assertThat(zone.connections()).isEqualTo(10));
     assertThat(imported.clusterYaml())
         .contains(
-            "throttle: \"30/second\"",
-            "{ address: \"192.0.2.3\", name: a.example.com }",
-            "gmail.com: { connections: 10, per: zone }",
+            "throttle: 30/second",
+            "{address: 192.0.2.3, name: a.example.com}",
+            "gmail.com: {connections: 10, per: zone}",
             "X-Originating-IP",
             "format: zonemta",
-            "rspamd: \"http://localhost:11333\"",
+            "rspamd: 'http://localhost:11333'",
             "domain: srs.example.com")
         .doesNotContain("topsecret", "a cat");
     assertThat(document.webhooks().endpoints()).containsOnlyKeys("bounces");

@@ -50,8 +50,7 @@ final class ShareHandoverTest {
   private static ClusterDocumentSettings settings(ZoneConfig... zones) {
     Map<String, ZoneConfig> byName = new LinkedHashMap<>();
     Arrays.stream(zones).forEach(zone -> byName.put(zone.name(), zone));
-    return new ClusterDocumentSettings(
-        byName);
+    return new ClusterDocumentSettings(byName);
   }
 
   private static NodeRecord node(int number, long epoch, String... sources) {

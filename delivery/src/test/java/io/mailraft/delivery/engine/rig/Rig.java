@@ -2,12 +2,12 @@ package io.mailraft.delivery.engine.rig;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.receiver.Receiver;
-import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.node.DeliveryConfig;
 import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.receiver.Receiver;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.RetrySchedule;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Cidr;
@@ -379,7 +379,9 @@ public final class Rig implements AutoCloseable {
   public static ReceiverTable throttles(Throttle... entries) {
     Map<String, Receiver> byKey = new LinkedHashMap<>();
     for (Throttle entry : entries) {
-      byKey.put(entry.entry(), new Receiver(entry.entry(), Optional.of(entry), ReceiverSettings.BUILT_IN));
+      byKey.put(
+          entry.entry(),
+          new Receiver(entry.entry(), Optional.of(entry), ReceiverSettings.BUILT_IN));
     }
     return new ReceiverTable(byKey);
   }
