@@ -103,7 +103,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Predicate<String> mayChooseZone;
   private final Supplier<DnssecStatus> dnssec;
   private final DocumentRpcs documents;
-  private final OrderRpcs orders;
+  private final OperationRpcs orders;
   private final CheckRpc check;
   private final ProbeRpc probe;
   private final ReplyRpc replies;
@@ -161,14 +161,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             queue::cluster,
             queue.documentConfirmation(),
             secrets::exists,
-            queue.selectionOrders()::moveHeld);
+            queue.selectionOperations()::moveHeld);
     this.orders =
-        new OrderRpcs(
+        new OperationRpcs(
             queue.suspensions(),
             queue.actions(),
             new SuspensionTargets(queue::settings, queue::cluster),
-            queue.orders(),
-            queue.selectionOrders(),
+            queue.operations(),
+            queue.selectionOperations(),
             InstantSource.system());
   }
 
@@ -196,8 +196,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     queue
         .suspensions()
         .active()
-        .forEach((target, order) -> status.addSuspensions(OrderRpcs.message(target, order)));
-    queue.actions().active().forEach(action -> status.addActions(OrderRpcs.message(action)));
+        .forEach((target, order) -> status.addSuspensions(OperationRpcs.message(target, order)));
+    queue.actions().active().forEach(action -> status.addActions(OperationRpcs.message(action)));
     status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
     observer.onNext(status.build());
     observer.onCompleted();
@@ -275,7 +275,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .ifPresent(
             suspension ->
                 zone.setSuspension(
-                    OrderRpcs.message(
+                    OperationRpcs.message(
                         new SuspensionTarget(SuspensionTarget.Kind.ZONE, name), suspension)));
     queue
         .assignment()

@@ -32,11 +32,11 @@ final class DrainProgress {
     state
         .drains()
         .forEach(
-            (node, order) -> {
+            (node, drain) -> {
               Optional<Integer> claims =
                   Optional.ofNullable(answers.get(node))
                       .map(answer -> answer.getClaims().getClaims());
-              drains.put(node, message(order, claims, isLive(state, node), leads(node)));
+              drains.put(node, message(drain, claims, isLive(state, node), leads(node)));
             });
     return drains;
   }
@@ -54,15 +54,15 @@ final class DrainProgress {
    * @param live whether the node holds a lease, without which it has no claims
    */
   private static NodeDrain message(
-      io.mailraft.queue.control.NodeDrain order,
+      io.mailraft.queue.control.NodeDrain drain,
       Optional<Integer> claims,
       boolean live,
       boolean leads) {
     return NodeDrain.newBuilder()
-        .setAuthor(order.author())
-        .setReason(order.reason())
-        .setSinceMillis(order.sinceMillis())
-        .setUntilRestart(order.incarnation() != 0)
+        .setAuthor(drain.author())
+        .setReason(drain.reason())
+        .setSinceMillis(drain.sinceMillis())
+        .setUntilRestart(drain.incarnation() != 0)
         .setDeliveries(claims.orElse(0))
         .setDone(!leads && (!live || claims.equals(Optional.of(0))))
         .build();

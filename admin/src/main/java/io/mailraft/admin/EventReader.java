@@ -207,9 +207,9 @@ final class EventReader {
       Envelope envelope = event.message().envelope();
       return "from <" + envelope.getSender() + "> " + envelope.getSubject();
     }
-    return what.getOrder().isEmpty()
+    return what.getOperation().isEmpty()
         ? what.getReply()
-        : what.getReply() + " (" + what.getOrder() + ")";
+        : what.getReply() + " (" + what.getOperation() + ")";
   }
 
   /** Returns what an event of the cluster concerns, and its reason. */

@@ -27,9 +27,9 @@ import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.ClusterMembers;
-import io.mailraft.queue.operation.DrainOrders;
+import io.mailraft.queue.operation.Drains;
 import io.mailraft.security.join.JoinTokenIssuer;
-import io.mailraft.security.join.RotationOrders;
+import io.mailraft.security.join.KeyRotations;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -39,16 +39,13 @@ import org.slf4j.LoggerFactory;
 public final class NodeService extends NodesGrpc.NodesImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
 
-  private final DrainOrders drains;
+  private final Drains drains;
   private final ClusterMembers members;
   private final JoinTokenIssuer joinTokens;
-  private final RotationOrders rotations;
+  private final KeyRotations rotations;
 
   public NodeService(
-      DrainOrders drains,
-      ClusterMembers members,
-      JoinTokenIssuer joinTokens,
-      RotationOrders rotations) {
+      Drains drains, ClusterMembers members, JoinTokenIssuer joinTokens, KeyRotations rotations) {
     this.drains = drains;
     this.members = members;
     this.joinTokens = joinTokens;
@@ -61,7 +58,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private DrainNodeResponse drain(DrainNodeRequest request) throws QueueException {
-    OrderRpcs.check(request.getAuthor(), request.getReason());
+    OperationRpcs.check(request.getAuthor(), request.getReason());
     boolean changed =
         drains.drain(
             request.getNode(),
@@ -85,7 +82,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private UndrainNodeResponse undrain(UndrainNodeRequest request) throws QueueException {
-    OrderRpcs.checkAuthor(request.getAuthor());
+    OperationRpcs.checkAuthor(request.getAuthor());
     boolean changed = drains.end(request.getNode());
     if (changed) {
       LOG.info("drain ended node={} author=\"{}\"", request.getNode(), request.getAuthor());
@@ -129,7 +126,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private RemoveMemberResponse remove(RemoveMemberRequest request) throws QueueException {
-    OrderRpcs.checkAuthor(request.getAuthor());
+    OperationRpcs.checkAuthor(request.getAuthor());
     boolean changed = members.remove(request.getNode(), request.getForce());
     if (changed) {
       LOG.info("node is removed node={} author=\"{}\"", request.getNode(), request.getAuthor());
@@ -143,7 +140,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private AddShardsResponse addShards(AddShardsRequest request) throws QueueException {
-    OrderRpcs.checkAuthor(request.getAuthor());
+    OperationRpcs.checkAuthor(request.getAuthor());
     boolean changed = members.addShards(request.getShards());
     if (changed) {
       LOG.info(
@@ -159,7 +156,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private SetReplicasResponse setReplicas(SetReplicasRequest request) throws QueueException {
-    OrderRpcs.checkAuthor(request.getAuthor());
+    OperationRpcs.checkAuthor(request.getAuthor());
     boolean changed = members.setReplicas(request.getReplicas());
     if (changed) {
       LOG.info(
@@ -188,7 +185,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
     respond(
         observer,
         () -> {
-          OrderRpcs.checkAuthor(request.getAuthor());
+          OperationRpcs.checkAuthor(request.getAuthor());
           KeyRotation rotation = rotations.begin();
           LOG.info(
               "keys are replaced rotation={} author=\"{}\"", rotation.getId(), request.getAuthor());

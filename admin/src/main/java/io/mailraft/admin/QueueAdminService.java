@@ -3,17 +3,17 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.admin.GetOrderRequest;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.GetOperationRequest;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
-import io.mailraft.api.admin.ListOrdersRequest;
-import io.mailraft.api.admin.ListOrdersResponse;
+import io.mailraft.api.admin.ListOperationsRequest;
+import io.mailraft.api.admin.ListOperationsResponse;
 import io.mailraft.api.admin.QueueAdminGrpc;
-import io.mailraft.api.admin.QueueOrder;
-import io.mailraft.api.admin.RunOrderRequest;
+import io.mailraft.api.admin.QueueOperation;
+import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.SelectedDelivery;
-import io.mailraft.api.admin.StopOrderRequest;
+import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
 import io.mailraft.api.log.Envelope;
@@ -23,29 +23,29 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.selection.DeliverySelection;
-import io.mailraft.queue.selection.QueueOrders;
 import io.mailraft.queue.selection.SelectionList;
+import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import java.time.InstantSource;
 import java.util.Locale;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 
-/** gRPC service for views of the queue, selections of deliveries, and orders on them. */
+/** gRPC service for views of the queue, selections of deliveries, and operations on them. */
 public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   private static final int PAGE_DEFAULT = 100;
   private static final int TEXT_CHARS_MAX = 500;
 
   private final Queue queue;
   private final QueueViews views;
-  private final QueueOrders orders;
+  private final SelectionOperations operations;
   private final InstantSource clock;
 
   /** Creates the service of a node. */
   public QueueAdminService(Queue queue, InstantSource clock) {
     this.queue = queue;
     this.views = new QueueViews(queue.browser(), queue.scans());
-    this.orders = queue.selectionOrders();
+    this.operations = queue.selectionOperations();
     this.clock = clock;
   }
 
@@ -107,14 +107,15 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   }
 
   @Override
-  public void createOrder(CreateOrderRequest request, StreamObserver<QueueOrder> observer) {
-    respond(observer, () -> orders.create(checked(request)));
+  public void createOperation(
+      CreateOperationRequest request, StreamObserver<QueueOperation> observer) {
+    respond(observer, () -> operations.create(checked(request)));
   }
 
-  private CreateOrderRequest checked(CreateOrderRequest request) {
-    OrderRpcs.check(request.getAuthor(), request.getReason());
+  private CreateOperationRequest checked(CreateOperationRequest request) {
+    OperationRpcs.check(request.getAuthor(), request.getReason());
     if (!request.getText().isEmpty()) {
-      OrderRpcs.checkText("text", request.getText(), TEXT_CHARS_MAX);
+      OperationRpcs.checkText("text", request.getText(), TEXT_CHARS_MAX);
     }
     boolean knownZone =
         request.getZone().isEmpty()
@@ -130,26 +131,29 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   }
 
   @Override
-  public void runOrder(RunOrderRequest request, StreamObserver<QueueOrder> observer) {
-    respond(observer, () -> found(orders.run(request.getId()), request.getId()));
+  public void runOperation(RunOperationRequest request, StreamObserver<QueueOperation> observer) {
+    respond(observer, () -> found(operations.run(request.getId()), request.getId()));
   }
 
   @Override
-  public void stopOrder(StopOrderRequest request, StreamObserver<QueueOrder> observer) {
-    respond(observer, () -> found(orders.stop(request.getId()), request.getId()));
+  public void stopOperation(StopOperationRequest request, StreamObserver<QueueOperation> observer) {
+    respond(observer, () -> found(operations.stop(request.getId()), request.getId()));
   }
 
   @Override
-  public void getOrder(GetOrderRequest request, StreamObserver<QueueOrder> observer) {
-    respond(observer, () -> found(orders.find(request.getId()), request.getId()));
+  public void getOperation(GetOperationRequest request, StreamObserver<QueueOperation> observer) {
+    respond(observer, () -> found(operations.find(request.getId()), request.getId()));
   }
 
-  private static QueueOrder found(Optional<QueueOrder> order, String id) {
-    return order.orElseThrow(() -> new NoSuchElementException("no order '" + id + "'"));
+  private static QueueOperation found(Optional<QueueOperation> operation, String id) {
+    return operation.orElseThrow(() -> new NoSuchElementException("no operation '" + id + "'"));
   }
 
   @Override
-  public void listOrders(ListOrdersRequest request, StreamObserver<ListOrdersResponse> observer) {
-    respond(observer, () -> ListOrdersResponse.newBuilder().addAllOrders(orders.all()).build());
+  public void listOperations(
+      ListOperationsRequest request, StreamObserver<ListOperationsResponse> observer) {
+    respond(
+        observer,
+        () -> ListOperationsResponse.newBuilder().addAllOperations(operations.all()).build());
   }
 }

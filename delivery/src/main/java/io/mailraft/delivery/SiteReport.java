@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * Mail of one zone to one site from this node.
  *
- * @param site name of the site in orders, see {@link io.mailraft.config.value.SitePattern}
+ * @param site name of the site in operations, see {@link io.mailraft.config.value.SitePattern}
  * @param hosts names of its hosts
  * @param connections connections that are open or being opened
  * @param connectionsMax limit of the whole cluster

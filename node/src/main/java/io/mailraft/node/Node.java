@@ -103,7 +103,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.EmailAddresses;
@@ -299,7 +299,7 @@ public final class Node implements AutoCloseable {
             this::sources,
             zone -> router().zones().contains(zone),
             adapter,
-            this::orderAfterClaim,
+            this::applyAfterClaim,
             work);
     this.automaticSuppression =
         new AutomaticSuppression(
@@ -459,11 +459,11 @@ public final class Node implements AutoCloseable {
         .toList();
   }
 
-  private void orderAfterClaim(Claim claim, DeliveryOrders.Action action, String reason)
+  private void applyAfterClaim(Claim claim, MessageOperations.Action action, String reason)
       throws QueueException {
     queue
-        .orders(OwnerFilter.ALL)
-        .orderAfterClaim(action, MessageId.parse(claim.messageId()), claim.seq(), reason);
+        .operations(OwnerFilter.ALL)
+        .applyAfterClaim(action, MessageId.parse(claim.messageId()), claim.seq(), reason);
   }
 
   /** Returns the sources of this node in the pool of a zone. */

@@ -14,9 +14,9 @@ import io.mailraft.security.join.CertificateRenewal;
 import io.mailraft.security.join.ClusterAuthority;
 import io.mailraft.security.join.JoinTokenIssuer;
 import io.mailraft.security.join.JoinTokens;
+import io.mailraft.security.join.KeyRotations;
 import io.mailraft.security.join.RotationLeader;
 import io.mailraft.security.join.RotationMember;
-import io.mailraft.security.join.RotationOrders;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.io.IOException;
@@ -46,7 +46,7 @@ final class NodeJoins implements AutoCloseable {
   private final CertificateRenewal certificate;
   private final JoinTokenIssuer issuer;
   private final SecretsKeyAgreement agreement;
-  private final RotationOrders rotations;
+  private final KeyRotations rotations;
   private final RotationMember rotationMember;
   private final RotationLeader rotationLeader;
 
@@ -89,13 +89,13 @@ final class NodeJoins implements AutoCloseable {
             clock);
     this.agreement = agreement;
     Path data = config.node().dataDir();
-    this.rotations = new RotationOrders(data, queue, secretsKey, agreement);
+    this.rotations = new KeyRotations(data, queue, secretsKey, agreement);
     this.rotationMember = new RotationMember(node, data, queue, secretsKey, agreement, certificate);
     this.rotationLeader =
         new RotationLeader(config.cluster().name(), queue, secretsKey, authority, tokens);
   }
 
-  RotationOrders rotations() {
+  KeyRotations rotations() {
     return rotations;
   }
 

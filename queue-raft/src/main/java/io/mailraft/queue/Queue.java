@@ -44,9 +44,9 @@ import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.operation.ClusterMembers;
-import io.mailraft.queue.operation.DeliveryOrders;
 import io.mailraft.queue.operation.DocumentConfirmation;
-import io.mailraft.queue.operation.DrainOrders;
+import io.mailraft.queue.operation.Drains;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.query.MessageHistory;
@@ -69,9 +69,9 @@ import io.mailraft.queue.replica.NodeRequests;
 import io.mailraft.queue.replica.RecordCompatibility;
 import io.mailraft.queue.replica.ReplicaComparison;
 import io.mailraft.queue.replica.ReplicaHealth;
-import io.mailraft.queue.selection.QueueOrders;
 import io.mailraft.queue.selection.QueueScans;
 import io.mailraft.queue.selection.SelectionList;
+import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -118,8 +118,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private static final Duration SUSPENSION_CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ACTION_CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration REFUSAL_REPORT_INTERVAL = Duration.ofMillis(200);
-  private static final Duration ORDER_REVIEW_INTERVAL = Duration.ofMillis(100);
-  private static final Duration ORDERED_CLAIMS_INTERVAL = Duration.ofMillis(300);
+  private static final Duration OPERATION_REVIEW_INTERVAL = Duration.ofMillis(100);
+  private static final Duration CLAIM_RETURN_INTERVAL = Duration.ofMillis(300);
 
   private final QueueSettings settings;
   private final InstantSource clock;
@@ -135,8 +135,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private final Suspensions suspensions;
   private final AutomaticActions actions;
   private final QueueScans scans;
-  private final QueueOrders selectionOrders;
-  private final DrainOrders drains;
+  private final SelectionOperations selectionOperations;
+  private final Drains drains;
   private final ClusterMembers members;
   private final OutcomeJournal journal;
 
@@ -190,8 +190,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         new AutomaticActions(
             replicas.control(), entries, suspensions, this::addClusterEvent, clock);
     this.scans = new QueueScans(replicas.shardGroups(), clock);
-    this.selectionOrders =
-        new QueueOrders(
+    this.selectionOperations =
+        new SelectionOperations(
             entries,
             replicas.shardGroups(),
             (shard, record) ->
@@ -200,8 +200,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
                     .decideRemotely(record, settings.queue().submitTimeout()),
             clock);
     suspensions.onTimeOver(
-        target -> selectionOrders.retryResumed(target, "mailraft", "its time is over"));
-    this.drains = new DrainOrders(entries, replicas.control(), assignments::settings, clock);
+        target -> selectionOperations.retryResumed(target, "mailraft", "its time is over"));
+    this.drains = new Drains(entries, replicas.control(), assignments::settings, clock);
     this.members = new ClusterMembers(entries, drains, replicas, clock);
     this.journal = new OutcomeJournal(settings.node().dataDir().resolve("outcomes"));
 
@@ -253,12 +253,16 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     claimReceivers.onLease(held);
   }
 
-  /** Asks for claims that an operator's order waits for. Otherwise they could wait for hours. */
-  private void returnOrderedClaims(Host host) {
+  /**
+   * Asks for claims that an operator's operation waits for. Otherwise they could wait for hours.
+   */
+  private void returnClaimsWithOperation(Host host) {
     Optional<NodeLease.Lease> held = lease.held();
     if (held.isPresent()) {
       Set<DeliveryId> claims = new HashSet<>();
-      replicas.shards().forEach(shard -> claims.addAll(shard.orderedClaims(held.get().node())));
+      replicas
+          .shards()
+          .forEach(shard -> claims.addAll(shard.claimsWithOperation(held.get().node())));
       if (!claims.isEmpty()) {
         host.returnClaims(claims);
       }
@@ -336,8 +340,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     replicas.every(SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     replicas.every(ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
     replicas.every(REFUSAL_REPORT_INTERVAL, this::reportRefusals);
-    replicas.every(ORDER_REVIEW_INTERVAL, selectionOrders::reviewIfLeading);
-    replicas.every(ORDERED_CLAIMS_INTERVAL, () -> returnOrderedClaims(host));
+    replicas.every(OPERATION_REVIEW_INTERVAL, selectionOperations::reviewIfLeading);
+    replicas.every(CLAIM_RETURN_INTERVAL, () -> returnClaimsWithOperation(host));
     Map<Long, Outcomes> left = journal.open();
     reporters.forEach(OutcomeReporter::start);
     left.forEach(
@@ -468,7 +472,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     }
 
     /**
-     * Called periodically while operators' orders wait for claims of this node. The node should
+     * Called periodically while operators' operations wait for claims of this node. The node should
      * return these claims unless an attempt has begun. Must not block.
      */
     default void returnClaims(Set<DeliveryId> claims) {}
@@ -621,8 +625,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return suspensions;
   }
 
-  /** Returns the orders that drain nodes. */
-  public DrainOrders drains() {
+  /** Returns the drains of nodes. */
+  public Drains drains() {
     return drains;
   }
 
@@ -780,19 +784,19 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return new ReplicaHealth(replicas);
   }
 
-  /** Returns access to the orders for deliveries. */
-  public DeliveryOrders orders() {
-    return orders(OwnerFilter.ALL);
+  /** Returns access to the operations for deliveries. */
+  public MessageOperations operations() {
+    return operations(OwnerFilter.ALL);
   }
 
-  /** Returns access to the orders for deliveries of the messages that a filter includes. */
-  public DeliveryOrders orders(OwnerFilter filter) {
-    return new DeliveryOrders(replicas, browser(filter), settings.queue().submitTimeout());
+  /** Returns access to the operations for deliveries of the messages that a filter includes. */
+  public MessageOperations operations(OwnerFilter filter) {
+    return new MessageOperations(replicas, browser(filter), settings.queue().submitTimeout());
   }
 
-  /** Returns the orders on selections of deliveries. */
-  public QueueOrders selectionOrders() {
-    return selectionOrders;
+  /** Returns the operations on selections of deliveries. */
+  public SelectionOperations selectionOperations() {
+    return selectionOperations;
   }
 
   /** Returns lists of selected deliveries. */
@@ -945,7 +949,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     claimReceivers.close();
     reporters.forEach(OutcomeReporter::close);
     actions.close();
-    selectionOrders.close();
+    selectionOperations.close();
     scans.close();
     replicas.close();
     traffic.close();

@@ -7,11 +7,11 @@
  * passes claimed deliveries to the delivery engine, and reports their outcomes. The leaders of the
  * Raft groups can be on any node. {@link io.mailraft.queue.operation.ClusterDocuments} reads and
  * replaces the cluster document, {@link io.mailraft.queue.query.QueueBrowser} lists the content of
- * the queue, and {@link io.mailraft.queue.operation.DeliveryOrders} holds, resumes, cancels and
+ * the queue, and {@link io.mailraft.queue.operation.MessageOperations} holds, resumes, cancels and
  * immediately retries deliveries.
  *
  * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or have a slow disk,
- * and balances the shards. {@link io.mailraft.queue.operation.DrainOrders} drains nodes.
+ * and balances the shards. {@link io.mailraft.queue.operation.Drains} drains nodes.
  *
  * <p>Subpackages:
  *
@@ -37,7 +37,7 @@
  *
  * <p>A record that {@link io.mailraft.queue.replica.LeaderClient} submits may be applied twice. All
  * these records are idempotent: messages and chunks by id, outcomes by the log index of their
- * claim, joins by incarnation, documents by token, and orders by the state that they produce.
+ * claim, joins by incarnation, documents by token, and operations by the state that they produce.
  *
  * <p>A node keeps each claim until its outcome is confirmed. The leader returns claims to the queue
  * that their node does not have.

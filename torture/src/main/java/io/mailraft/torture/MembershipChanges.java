@@ -215,7 +215,7 @@ final class MembershipChanges {
   }
 
   private Optional<String> remove(NodeProcess node) throws IOException, InterruptedException {
-    Optional<String> obstacle = order(node, "remove", List.of("--wait", COMMAND_WAIT));
+    Optional<String> obstacle = nodeCommand(node, "remove", List.of("--wait", COMMAND_WAIT));
     if (obstacle.isEmpty()) {
       ledger.nodeRemoved(node.id(), System.nanoTime());
       cluster.removeMember(node);
@@ -252,7 +252,7 @@ final class MembershipChanges {
   }
 
   private Optional<String> drain(NodeProcess node) throws IOException, InterruptedException {
-    return order(node, "drain", List.of("--reason", "torture test", "--wait", COMMAND_WAIT));
+    return nodeCommand(node, "drain", List.of("--reason", "torture test", "--wait", COMMAND_WAIT));
   }
 
   /**
@@ -261,7 +261,7 @@ final class MembershipChanges {
    */
   boolean drainUntilRestart(NodeProcess node) throws IOException, InterruptedException {
     Optional<String> obstacle =
-        order(
+        nodeCommand(
             node,
             "drain",
             List.of("--reason", "rolling upgrade", "--until-restart", "--wait", COMMAND_WAIT));
@@ -271,11 +271,11 @@ final class MembershipChanges {
   }
 
   private Optional<String> undrain(NodeProcess node) throws IOException, InterruptedException {
-    return order(node, "undrain", List.of());
+    return nodeCommand(node, "undrain", List.of());
   }
 
   /** Runs a command for a node on another member. */
-  private Optional<String> order(NodeProcess node, String command, List<String> options)
+  private Optional<String> nodeCommand(NodeProcess node, String command, List<String> options)
       throws IOException, InterruptedException {
     NodeProcess member = member(node);
     List<String> all = new ArrayList<>(member.serverOptions());

@@ -18,18 +18,18 @@ import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
 import io.mailraft.api.admin.ConfirmDocumentResponse;
-import io.mailraft.api.admin.CreateOrderRequest;
+import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.MessageOrder;
 import io.mailraft.api.admin.OrderMessageRequest;
 import io.mailraft.api.admin.OrderZoneRequest;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
 import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
-import io.mailraft.api.admin.StopOrderRequest;
+import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.admin.ZoneOrder;
 import java.time.Instant;
@@ -65,18 +65,18 @@ record AuditedChange(String action, String target, String settings, String reaso
       return Optional.empty();
     }
     // The response to an order has the selection. The request to run or stop it has only the id.
-    if (call.response().orElse(request) instanceof QueueOrder order) {
-      CreateOrderRequest created = order.getRequest();
+    if (call.response().orElse(request) instanceof QueueOperation operation) {
+      CreateOperationRequest created = operation.getRequest();
       return !created.getRun()
           ? Optional.empty()
           : Optional.of(
-              request instanceof StopOrderRequest
+              request instanceof StopOperationRequest
                   ? change("stop " + created.getAction(), target(created), created)
                   : change(created.getAction(), target(created), created));
     }
     return switch (request) {
       // The call has failed, so its action can be any text. Each action has a limit of entries.
-      case CreateOrderRequest order ->
+      case CreateOperationRequest order ->
           order.getRun()
               ? Optional.of(
                   change(words(call.method()), order.getAction() + " " + target(order), order))
@@ -160,7 +160,7 @@ record AuditedChange(String action, String target, String settings, String reaso
     return more > 0 ? first + " and " + more + " more" : first;
   }
 
-  private static String target(CreateOrderRequest order) {
+  private static String target(CreateOperationRequest order) {
     String selected =
         order.getSelection().equals(Selection.getDefaultInstance())
             ? "all deliveries"

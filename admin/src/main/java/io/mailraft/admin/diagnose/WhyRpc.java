@@ -346,14 +346,18 @@ public final class WhyRpc {
         .toList();
   }
 
-  private WaitReason suspended(SuspensionTarget target, Suspension order) {
-    String name = order.site().isEmpty() ? target.toString() : "site " + order.site();
+  private WaitReason suspended(SuspensionTarget target, Suspension suspension) {
+    String name = suspension.site().isEmpty() ? target.toString() : "site " + suspension.site();
     String end =
-        order.untilMillis() > 0 ? ", until " + Instant.ofEpochMilli(order.untilMillis()) : "";
+        suspension.untilMillis() > 0
+            ? ", until " + Instant.ofEpochMilli(suspension.untilMillis())
+            : "";
     return reason(
-            "", "suspended", "%s, by %s: %s%s".formatted(name, order.author(), order.reason(), end))
+            "",
+            "suspended",
+            "%s, by %s: %s%s".formatted(name, suspension.author(), suspension.reason(), end))
         .toBuilder()
-        .setForMillis(since(order.stampMillis()))
+        .setForMillis(since(suspension.stampMillis()))
         .build();
   }
 

@@ -72,7 +72,7 @@ public final class DocumentRpcs {
   private final Predicate<String> secretExists;
   private final HeldMail heldMail;
 
-  /** Mail that waits for an order of an operator. */
+  /** Mail that waits for an operation of an operator. */
   @FunctionalInterface
   public interface HeldMail {
     /** Moves the held mail of removed zones to another zone. */

@@ -133,11 +133,11 @@ final class ReroutePlan {
   }
 
   /** Returns removed zones that have no existing reroute. */
-  private Set<String> otherRemovedZones(Set<String> ordered) {
+  private Set<String> otherRemovedZones(Set<String> named) {
     Set<String> removed = new TreeSet<>(before);
     openDeliveries.keySet().stream().filter(this::hasOpenDeliveries).forEach(removed::add);
     removed.removeAll(after);
-    removed.removeAll(ordered);
+    removed.removeAll(named);
     return removed;
   }
 

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  *
  * @param descriptor the gRPC method
  * @param verb HTTP method in lower case
- * @param path path with the parameters in braces, like {@code /v1/admin/orders/{id}}
+ * @param path path with the parameters in braces, like {@code /v1/admin/operations/{id}}
  * @param hasBody whether the fields of the request are in the body instead of the query
  */
 record AdminMethod(MethodDescriptor descriptor, String verb, String path, boolean hasBody) {
@@ -54,7 +54,7 @@ record AdminMethod(MethodDescriptor descriptor, String verb, String path, boolea
     };
   }
 
-  /** Returns the path in the form that Armeria prints: {@code /v1/admin/orders/:id}. */
+  /** Returns the path in the form that Armeria prints: {@code /v1/admin/operations/:id}. */
   String pattern() {
     return PARAMETER.matcher(path).replaceAll(":$1");
   }

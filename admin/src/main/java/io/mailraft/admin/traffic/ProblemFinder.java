@@ -364,7 +364,7 @@ final class ProblemFinder {
         .suspensions()
         .active()
         .forEach(
-            (target, order) -> {
+            (target, suspension) -> {
               long waiting =
                   switch (target.kind()) {
                     case ZONE -> zones.getOrDefault(target.name(), DeliveryCounts.ZERO).total();
@@ -373,20 +373,20 @@ final class ProblemFinder {
                     case SOURCE -> count(tally, By.SOURCE, "", target.name());
                     case ACCOUNT -> count(tally, By.ACCOUNT, "", target.name());
                   };
-              problems.add(suspension(target, order, waiting));
+              problems.add(suspension(target, suspension, waiting));
             });
   }
 
-  private static Problem suspension(SuspensionTarget target, Suspension order, long waiting) {
+  private static Problem suspension(SuspensionTarget target, Suspension suspension, long waiting) {
     String kind = target.kind().text();
     Problem.Builder problem =
         problem(
                 waiting > 0 ? WARNING : INFO,
                 "suspended",
                 "Delivery is suspended for " + target,
-                "by " + order.author() + ": " + order.reason(),
+                "by " + suspension.author() + ": " + suspension.reason(),
                 "mailraft resume --" + kind + " " + target.name() + " --reason TEXT")
-            .setSinceMillis(order.stampMillis())
+            .setSinceMillis(suspension.stampMillis())
             .setDeliveries(waiting);
     return switch (target.kind()) {
       case ZONE -> problem.setZone(target.name()).build();

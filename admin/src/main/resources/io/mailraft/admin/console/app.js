@@ -7,7 +7,7 @@ import { Deliveries } from "./pages/deliveries.js";
 import { Domains } from "./pages/domains.js";
 import { Message } from "./pages/message.js";
 import { Messages, SearchForm } from "./pages/messages.js";
-import { Orders } from "./pages/orders.js";
+import { Operations } from "./pages/operations.js";
 import { Overview } from "./pages/overview.js";
 import { Queue } from "./pages/queue.js";
 import { Settings } from "./pages/settings.js";
@@ -21,7 +21,7 @@ const PAGES = {
   "": [Overview, "Overview"],
   queue: [Queue, "Queue"],
   deliveries: [Deliveries, "Queue"],
-  orders: [Orders, "Queue"],
+  operations: [Operations, "Queue"],
   messages: [Messages, "Messages"],
   sites: [Sites, "Sites"],
   zones: [Zones, "Sites"],

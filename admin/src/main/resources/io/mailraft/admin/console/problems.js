@@ -1,6 +1,6 @@
 // Problems that prevent or delay mail, each with its cause, its remedy and links to what is concerned.
 import { useContext } from "preact/hooks";
-import { MoveButton } from "./orders.js";
+import { MoveButton } from "./operations.js";
 import { link } from "./router.js";
 import { toSelection } from "./selection.js";
 import { SuspensionButton } from "./suspension.js";

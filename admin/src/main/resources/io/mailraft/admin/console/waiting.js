@@ -1,7 +1,7 @@
 // Why a delivery waits, until when, and what resolves it.
 import { useContext } from "preact/hooks";
 import { paths, post } from "./api.js";
-import { MoveButton } from "./orders.js";
+import { MoveButton } from "./operations.js";
 import { link } from "./router.js";
 import { SuspensionButton } from "./suspension.js";
 import { Cluster, ReasonButton, Text, Time, html, number, useRole, words } from "./ui.js";

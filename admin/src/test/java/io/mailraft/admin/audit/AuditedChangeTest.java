@@ -9,18 +9,18 @@ import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
-import io.mailraft.api.admin.CreateOrderRequest;
+import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.OrderZoneRequest;
 import io.mailraft.api.admin.OrderZoneResponse;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
 import io.mailraft.api.admin.RemoveSuppressionsResponse;
 import io.mailraft.api.admin.Role;
-import io.mailraft.api.admin.RunOrderRequest;
+import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
-import io.mailraft.api.admin.StopOrderRequest;
+import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.admin.ZoneOrder;
 import java.net.InetAddress;
@@ -30,8 +30,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class AuditedChangeTest {
-  private static final CreateOrderRequest MOVE =
-      CreateOrderRequest.newBuilder()
+  private static final CreateOperationRequest MOVE =
+      CreateOperationRequest.newBuilder()
           .setAction("move")
           .setSelection(
               Selection.newBuilder().addZones("bulk").addSources("192.0.2.10").setOlderThan("2h"))
@@ -60,8 +60,8 @@ class AuditedChangeTest {
         .orElse("none");
   }
 
-  private static QueueOrder order(boolean run) {
-    return QueueOrder.newBuilder().setId("7").setRequest(MOVE.toBuilder().setRun(run)).build();
+  private static QueueOperation operation(boolean run) {
+    return QueueOperation.newBuilder().setId("7").setRequest(MOVE.toBuilder().setRun(run)).build();
   }
 
   @Test
@@ -89,14 +89,14 @@ class AuditedChangeTest {
   }
 
   @Test
-  void an_order_on_a_selection_is_a_change_once_it_runs() {
+  void an_operation_on_a_selection_is_a_change_once_it_runs() {
     String filters = "to zone backup: zones bulk, sources 192.0.2.10, older than 2h | blocklisted";
-    RunOrderRequest run = RunOrderRequest.newBuilder().setId("7").build();
-    StopOrderRequest stop = StopOrderRequest.newBuilder().setId("7").build();
-    assertThat(change("CreateOrder", MOVE, order(false))).isEqualTo("none");
-    assertThat(change("StopOrder", stop, order(false))).isEqualTo("none");
-    assertThat(change("RunOrder", run, order(true))).isEqualTo("move | " + filters);
-    assertThat(change("StopOrder", stop, order(true))).isEqualTo("stop move | " + filters);
+    RunOperationRequest run = RunOperationRequest.newBuilder().setId("7").build();
+    StopOperationRequest stop = StopOperationRequest.newBuilder().setId("7").build();
+    assertThat(change("CreateOperation", MOVE, operation(false))).isEqualTo("none");
+    assertThat(change("StopOperation", stop, operation(false))).isEqualTo("none");
+    assertThat(change("RunOperation", run, operation(true))).isEqualTo("move | " + filters);
+    assertThat(change("StopOperation", stop, operation(true))).isEqualTo("stop move | " + filters);
   }
 
   @Test

@@ -4,8 +4,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Names of sites in orders and automatic actions: an MX host, or {@code *.} and a domain. Automatic
- * actions add the port if it is not 25, like {@code mx.example.net:2525} or {@code
+ * Names of sites in operations and automatic actions: an MX host, or {@code *.} and a domain.
+ * Automatic actions add the port if it is not 25, like {@code mx.example.net:2525} or {@code
  * [2001:db8::1]:2525}.
  */
 public final class SitePattern {

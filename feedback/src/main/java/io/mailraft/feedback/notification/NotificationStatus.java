@@ -45,7 +45,7 @@ final class NotificationStatus {
     return DATE.format(Instant.ofEpochMilli(millis));
   }
 
-  /** Returns whether the reason of the state is a reply. An order of an operator has none. */
+  /** Returns whether the reason of the state is a reply. An operation of an operator has none. */
   static boolean isReply(StoredDelivery delivery) {
     return delivery.getState() != DeliveryState.END_CANCELLED
         && REPLY.matcher(delivery.getReply()).matches();

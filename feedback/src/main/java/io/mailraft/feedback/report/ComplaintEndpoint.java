@@ -13,7 +13,7 @@ import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
-import io.mailraft.ingress.http.v1.MessageOrderEndpoints;
+import io.mailraft.ingress.http.v1.MessageOperationEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.ingress.json.JsonReader;
@@ -75,7 +75,7 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
     RequestPreconditions.json(exchange, context);
     Complaint complaint = read(exchange);
     String text = exchange.path("id");
-    Optional<MessageId> id = MessageOrderEndpoints.parse(text);
+    Optional<MessageId> id = MessageOperationEndpoints.parse(text);
     MessageHistory history = access.changeable(exchange, id);
     Optional<MessageSummary> message = id.flatMap(history::message);
     if (message.isEmpty()) {

@@ -14,7 +14,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.DeliveryOrders.Action;
+import io.mailraft.queue.operation.MessageOperations.Action;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
@@ -129,8 +129,8 @@ class NotificationSenderTest {
                   .setDomain("example.net")
                   .build()));
       queue
-          .orders(OwnerFilter.ALL)
-          .order(Action.CANCEL_AND_NOTIFY, upload.id(), 0, "cancelled by the test", _ -> {});
+          .operations(OwnerFilter.ALL)
+          .apply(Action.CANCEL_AND_NOTIFY, upload.id(), 0, "cancelled by the test", _ -> {});
       return upload.id();
     }
   }

@@ -21,7 +21,7 @@ import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.TestAuthority;
@@ -258,7 +258,8 @@ class WebhookSenderTest {
               100));
       MessageId wanted = submit("Ann", "b", "c");
       for (MessageId id : List.of(submit("bob", "b"), submit("ann", "c"), submit("ann"), wanted)) {
-        assertThat(queue.orders().cancel(id, 1, "test")).isEqualTo(DeliveryOrders.Result.DONE);
+        assertThat(queue.operations().cancel(id, 1, "test"))
+            .isEqualTo(MessageOperations.Result.DONE);
       }
       awaitEvents(receiver, 1);
       send(endpoint(receiver.url("/all")));

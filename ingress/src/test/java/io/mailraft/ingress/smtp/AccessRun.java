@@ -86,7 +86,7 @@ final class AccessRun {
   /** Adds a message hook. */
   AccessRun withConfig(HookServer server) {
     MessageHook made =
-        new MessageHook(server.config("/config", TIMEOUT), _ -> Optional.empty(), order -> order);
+        new MessageHook(server.config("/config", TIMEOUT), _ -> Optional.empty(), choice -> choice);
     open.push(made);
     hook = Optional.of(made);
     return this;

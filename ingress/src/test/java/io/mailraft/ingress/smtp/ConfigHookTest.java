@@ -181,7 +181,7 @@ class ConfigHookTest {
       // A new listener for each answer, because the circuit breaker would soon skip the calls.
       try (BrokenAnswers broken = new BrokenAnswers();
           MessageHook hook =
-              new MessageHook(broken.config(), _ -> Optional.empty(), order -> order)) {
+              new MessageHook(broken.config(), _ -> Optional.empty(), choice -> choice)) {
         run.hook = Optional.of(hook);
         RawClient client = run.listen(ListenerAuth.OPTIONAL).greeted();
         broken.answer(answer, false);
@@ -203,7 +203,7 @@ class ConfigHookTest {
   void a_complete_answer_without_a_decision_admits(String answer) throws Exception {
     try (BrokenAnswers simple = new BrokenAnswers();
         MessageHook hook =
-            new MessageHook(simple.config(), _ -> Optional.empty(), order -> order)) {
+            new MessageHook(simple.config(), _ -> Optional.empty(), choice -> choice)) {
       run.hook = Optional.of(hook);
       simple.answer(answer, false);
       run.listen(ListenerAuth.OPTIONAL).greeted().ask("MAIL FROM:<a@b.example>", "250 ");

@@ -14,8 +14,8 @@ import io.mailraft.policy.hook.AttemptView;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.DeliveryOrders;
-import io.mailraft.queue.operation.DeliveryOrders.Action;
+import io.mailraft.queue.operation.MessageOperations;
+import io.mailraft.queue.operation.MessageOperations.Action;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -47,19 +47,20 @@ public final class DeliveryHooks implements OutcomeSink {
   private final Function<String, List<String>> sources;
   private final Predicate<String> isZone;
   private final OutcomeSink outcomes;
-  private final Orders orders;
+  private final Operations operations;
   private final DeliveryWork work;
   private final Semaphore waitingOutcomes = new Semaphore(OUTCOMES_MAX);
 
-  /** Orders for claimed deliveries. */
+  /** Operations for claimed deliveries. */
   @FunctionalInterface
-  public interface Orders {
+  public interface Operations {
     /**
      * Holds or cancels a delivery as soon as its claim ends.
      *
-     * @throws QueueException if the order is not stored; the claim must then not end in an attempt
+     * @throws QueueException if the operation is not stored; the claim must then not end in an
+     *     attempt
      */
-    void order(Claim claim, DeliveryOrders.Action action, String reason) throws QueueException;
+    void apply(Claim claim, MessageOperations.Action action, String reason) throws QueueException;
   }
 
   /**
@@ -73,13 +74,13 @@ public final class DeliveryHooks implements OutcomeSink {
       Function<String, List<String>> sources,
       Predicate<String> isZone,
       OutcomeSink outcomes,
-      Orders orders,
+      Operations operations,
       DeliveryWork work) {
     this.hooks = hooks;
     this.sources = sources;
     this.isZone = isZone;
     this.outcomes = outcomes;
-    this.orders = orders;
+    this.operations = operations;
     this.work = work;
   }
 
@@ -138,11 +139,11 @@ public final class DeliveryHooks implements OutcomeSink {
           }
         }
         case Decision.Hold(String reason) -> {
-          orders.order(claim, Action.HOLD, "hook " + state.hook() + ": " + reason);
+          operations.apply(claim, Action.HOLD, "hook " + state.hook() + ": " + reason);
           report(new Outcome.Returned(claim, "451 4.7.1 Held " + by));
         }
         case Decision.Discard(String reason) -> {
-          orders.order(claim, Action.CANCEL, "hook " + state.hook() + ": " + reason);
+          operations.apply(claim, Action.CANCEL, "hook " + state.hook() + ": " + reason);
           report(new Outcome.Returned(claim, "451 4.7.1 Discarded " + by));
         }
       }

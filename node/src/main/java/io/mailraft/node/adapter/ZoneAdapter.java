@@ -31,7 +31,7 @@ import java.util.function.Consumer;
 
 /** Adapter that passes the assignment of this node, and questions about its mail, to delivery. */
 public final class ZoneAdapter implements Queue.Host {
-  private static final SmtpReply ORDERED =
+  private static final SmtpReply OPERATION_WAITS =
       SmtpReply.of(451, "4.3.5", "An operator has changed the delivery");
 
   private final String self;
@@ -133,7 +133,7 @@ public final class ZoneAdapter implements Queue.Host {
         claim ->
             !claim.isProbe()
                 && claims.contains(new DeliveryId(MessageId.parse(claim.messageId()), claim.seq())),
-        ORDERED);
+        OPERATION_WAITS);
   }
 
   @Override

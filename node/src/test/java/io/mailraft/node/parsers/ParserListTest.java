@@ -56,7 +56,7 @@ class ParserListTest {
           "values of a query, which QueryParameters limits to 1,000 characters",
           "SearchParameters CursorCipher",
           "none; others parse for them",
-          "Scanner RspamdScanner MessageOrderEndpoints");
+          "Scanner RspamdScanner MessageOperationEndpoints");
 
   private static Map<String, String> sources;
 

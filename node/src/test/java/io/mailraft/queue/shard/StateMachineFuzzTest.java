@@ -75,7 +75,7 @@ class StateMachineFuzzTest {
       EnumSet.of(
           KindCase.CLAIM,
           KindCase.RETURN_CLAIMS,
-          KindCase.RELEASE,
+          KindCase.REQUEUE,
           KindCase.FENCE,
           KindCase.FORGET_KEYS,
           KindCase.REROUTE,

@@ -12,7 +12,7 @@ import io.mailraft.config.value.Durations;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.VersionProvider;
-import io.mailraft.ops.message.OrderOptions;
+import io.mailraft.ops.message.AuthorOptions;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +65,7 @@ final class NodeDrainCommand implements Callable<Integer> {
               + " 0s: do not wait.")
   private String wait = "5m";
 
-  @Mixin private OrderOptions options = new OrderOptions();
+  @Mixin private AuthorOptions options = new AuthorOptions();
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override

@@ -85,7 +85,7 @@ final class DocumentChangeOptions {
                 .setDryRun(dryRun)
                 .setForce(force)
                 .setConfirm(confirm)
-                .putAllReroutes(orders(command))
+                .putAllReroutes(reroutes(command))
                 .setComment(comment.orElse(defaultComment))
                 .setAuthor(author.orElseGet(CurrentUser::name))
                 .build(),
@@ -143,26 +143,26 @@ final class DocumentChangeOptions {
     }
   }
 
-  private Map<String, String> orders(CommandSpec command) {
-    Map<String, String> orders = new LinkedHashMap<>();
-    for (String order : reroutes) {
-      int equals = order.indexOf('=');
-      String old = equals < 0 ? ALL : order.substring(0, equals);
-      String zone = order.substring(equals + 1);
+  private Map<String, String> reroutes(CommandSpec command) {
+    Map<String, String> zones = new LinkedHashMap<>();
+    for (String reroute : reroutes) {
+      int equals = reroute.indexOf('=');
+      String old = equals < 0 ? ALL : reroute.substring(0, equals);
+      String zone = reroute.substring(equals + 1);
       if (old.isEmpty() || zone.isEmpty()) {
         throw new ParameterException(
             command.commandLine(),
             "'"
-                + ConsoleText.printable(order)
+                + ConsoleText.printable(reroute)
                 + "' is not ZONE or OLD=ZONE, like bulk or news=bulk");
       }
-      if (orders.put(old, zone) != null) {
+      if (zones.put(old, zone) != null) {
         throw new ParameterException(
             command.commandLine(),
             "--reroute-to is given twice for "
                 + (old.equals(ALL) ? "all removed zones" : "zone " + ConsoleText.printable(old)));
       }
     }
-    return orders;
+    return zones;
   }
 }

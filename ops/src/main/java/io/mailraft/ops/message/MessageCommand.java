@@ -1,15 +1,15 @@
 package io.mailraft.ops.message;
 
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.admin.ListOrdersRequest;
-import io.mailraft.api.admin.ListOrdersResponse;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.ListOperationsRequest;
+import io.mailraft.api.admin.ListOperationsResponse;
 import io.mailraft.api.admin.MessageOrder;
 import io.mailraft.api.admin.OrderMessageRequest;
 import io.mailraft.api.admin.OrderMessageResponse;
 import io.mailraft.api.admin.OrderedDelivery;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.Selection;
-import io.mailraft.api.admin.StopOrderRequest;
+import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.ConsoleText;
@@ -48,7 +48,7 @@ public final class MessageCommand {
 
   private MessageCommand() {}
 
-  /** The deliveries that an order concerns. */
+  /** The deliveries that an operation concerns. */
   static final class Target {
     @Parameters(
         index = "0",
@@ -66,8 +66,8 @@ public final class MessageCommand {
     private int seq;
 
     @Mixin private SelectionOptions filters = new SelectionOptions();
-    @Mixin private OrderConfirmation confirmation = new OrderConfirmation();
-    @Mixin private OrderOptions options = new OrderOptions();
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+    @Mixin private AuthorOptions options = new AuthorOptions();
   }
 
   @Command(
@@ -80,7 +80,7 @@ public final class MessageCommand {
       mixinStandardHelpOptions = true,
       versionProvider = VersionProvider.class)
   int hold(@Mixin Target target) throws AdminException, InterruptedException {
-    return order(MessageOrder.MESSAGE_HOLD, order("hold"), target, false);
+    return operation(MessageOrder.MESSAGE_HOLD, operation("hold"), target, false);
   }
 
   @Command(
@@ -93,7 +93,7 @@ public final class MessageCommand {
       mixinStandardHelpOptions = true,
       versionProvider = VersionProvider.class)
   int release(@Mixin Target target) throws AdminException, InterruptedException {
-    return order(MessageOrder.MESSAGE_RESUME, order("release"), target, false);
+    return operation(MessageOrder.MESSAGE_RESUME, operation("release"), target, false);
   }
 
   @Command(
@@ -117,9 +117,9 @@ public final class MessageCommand {
               description = "Lists all recipients that have already received the message.")
           boolean delivered)
       throws AdminException, InterruptedException {
-    return order(
+    return operation(
         notify ? MessageOrder.MESSAGE_CANCEL_AND_NOTIFY : MessageOrder.MESSAGE_CANCEL,
-        order("cancel").setNotify(notify),
+        operation("cancel").setNotify(notify),
         target,
         delivered);
   }
@@ -134,7 +134,7 @@ public final class MessageCommand {
       mixinStandardHelpOptions = true,
       versionProvider = VersionProvider.class)
   int retry(@Mixin Target target) throws AdminException, InterruptedException {
-    return order(MessageOrder.MESSAGE_SEND_NOW, order("retry"), target, false);
+    return operation(MessageOrder.MESSAGE_SEND_NOW, operation("retry"), target, false);
   }
 
   @Command(
@@ -151,7 +151,7 @@ public final class MessageCommand {
       @Option(names = "--to", paramLabel = "ZONE", required = true, description = "New zone.")
           String zone)
       throws AdminException, InterruptedException {
-    return select(order("move").setZone(zone), target, false);
+    return select(operation("move").setZone(zone), target, false);
   }
 
   @Command(
@@ -171,23 +171,23 @@ public final class MessageCommand {
               description = "Reason that the senders get.")
           String text)
       throws AdminException, InterruptedException {
-    return select(order("bounce").setText(text), target, false);
+    return select(operation("bounce").setText(text), target, false);
   }
 
-  private static CreateOrderRequest.Builder order(String action) {
-    return CreateOrderRequest.newBuilder().setAction(action);
+  private static CreateOperationRequest.Builder operation(String action) {
+    return CreateOperationRequest.newBuilder().setAction(action);
   }
 
   /** Changes one message at once, or a selection in the background. */
-  private int order(
-      MessageOrder single, CreateOrderRequest.Builder several, Target target, boolean delivered)
+  private int operation(
+      MessageOrder single, CreateOperationRequest.Builder several, Target target, boolean delivered)
       throws AdminException, InterruptedException {
     return target.id.isPresent() && target.filters.isEmpty() && !target.confirmation.dryRun()
         ? orderMessage(single, target.id.get(), target)
         : select(several, target, delivered);
   }
 
-  private int select(CreateOrderRequest.Builder order, Target target, boolean delivered)
+  private int select(CreateOperationRequest.Builder operation, Target target, boolean delivered)
       throws AdminException, InterruptedException {
     if (target.id.isPresent() && !target.filters.isEmpty()) {
       throw new ParameterException(
@@ -202,23 +202,24 @@ public final class MessageCommand {
             .id
             .map(id -> Selection.newBuilder().addMessages(id).build())
             .orElseGet(target.filters::selection);
-    order
+    operation
         .setSelection(selection)
         .setAuthor(target.options.author())
         .setReason(target.options.reason(target.confirmation.dryRun()));
-    return new SelectionOrder(order.build(), target.confirmation, target.options.server(), spec)
+    return new OperationDialog(
+            operation.build(), target.confirmation, target.options.server(), spec)
         .run(delivered);
   }
 
-  private int orderMessage(MessageOrder order, String id, Target target) throws AdminException {
+  private int orderMessage(MessageOrder operation, String id, Target target) throws AdminException {
     if (target.seq < 0) {
       throw new ParameterException(
           spec.commandLine(), "the number of a delivery must be positive: " + target.seq);
     }
-    OrderOptions options = target.options;
+    AuthorOptions options = target.options;
     OrderMessageRequest request =
         OrderMessageRequest.newBuilder()
-            .setOrder(order)
+            .setOrder(operation)
             .setId(id)
             .setSeq(target.seq)
             .setAuthor(options.author())
@@ -261,70 +262,71 @@ public final class MessageCommand {
   }
 
   @Command(
-      name = "orders",
+      name = "operations",
       description = {
-        "Lists the orders with filters of the last seven days, newest first.",
+        "Lists the operations with filters of the last seven days, newest first.",
         "Exit status: 0; 1 if there are none, 3 if the node cannot be reached."
       },
       mixinStandardHelpOptions = true,
       versionProvider = VersionProvider.class)
-  int orders(@Mixin ServerOptions options) throws AdminException {
-    ListOrdersResponse response;
+  int operations(@Mixin ServerOptions options) throws AdminException {
+    ListOperationsResponse response;
     try (AdminClient client = options.client()) {
       response =
           client.queue(
-              options.timeout(), queue -> queue.listOrders(ListOrdersRequest.getDefaultInstance()));
+              options.timeout(),
+              queue -> queue.listOperations(ListOperationsRequest.getDefaultInstance()));
     }
     PrintWriter out = spec.commandLine().getOut();
     if (options.json()) {
       out.println(ConsoleText.json(response));
-    } else if (response.getOrdersCount() == 0) {
-      out.println("No orders.");
+    } else if (response.getOperationsCount() == 0) {
+      out.println("No operations.");
     } else {
       ConsoleText.Table table =
           new ConsoleText.Table(
               "ID", "CREATED", "ACTION", "STATE", "MATCHING", "CHANGED", "AUTHOR", "REASON");
-      for (QueueOrder order : response.getOrdersList()) {
+      for (QueueOperation operation : response.getOperationsList()) {
         table.row(
-            order.getId(),
-            ConsoleText.time(order.getCreatedMillis()),
-            order.getRequest().getAction(),
-            order.getState(),
-            order.getMatching(),
-            order.getChanged(),
-            order.getRequest().getAuthor(),
-            order.getRequest().getReason());
+            operation.getId(),
+            ConsoleText.time(operation.getCreatedMillis()),
+            operation.getRequest().getAction(),
+            operation.getState(),
+            operation.getMatching(),
+            operation.getChanged(),
+            operation.getRequest().getAuthor(),
+            operation.getRequest().getReason());
       }
       table.print(out);
     }
-    return response.getOrdersCount() > 0 ? 0 : ExitStatus.FAILED;
+    return response.getOperationsCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 
   @Command(
       name = "stop",
       description = {
-        "Stops an order that \"message orders\" lists. Deliveries that it has changed stay changed.",
-        "Exit status: 0; 1 if the order is unknown or has ended, 3 if the node cannot be reached."
+        "Stops an operation that \"message operations\" lists. Deliveries that it has changed stay changed.",
+        "Exit status: 0; 1 if the operation is unknown or has ended, 3 if the node cannot be reached."
       },
       mixinStandardHelpOptions = true,
       versionProvider = VersionProvider.class)
   int stop(
-      @Parameters(paramLabel = "ORDER", description = "Id of the order.") String id,
+      @Parameters(paramLabel = "OPERATION", description = "Id of the operation.") String id,
       @Mixin ServerOptions options)
       throws AdminException {
-    QueueOrder order;
+    QueueOperation operation;
     try (AdminClient client = options.client()) {
-      order =
+      operation =
           client.queue(
               options.timeout(),
-              queue -> queue.stopOrder(StopOrderRequest.newBuilder().setId(id).build()));
+              queue -> queue.stopOperation(StopOperationRequest.newBuilder().setId(id).build()));
     }
     PrintWriter out = spec.commandLine().getOut();
     out.println(
         options.json()
-            ? ConsoleText.json(order)
-            : "Order %s stopped; %,d deliveries were changed"
-                .formatted(ConsoleText.printable(order.getId()), order.getChanged()));
+            ? ConsoleText.json(operation)
+            : "Operation %s stopped; %,d deliveries were changed"
+                .formatted(ConsoleText.printable(operation.getId()), operation.getChanged()));
     return 0;
   }
 }

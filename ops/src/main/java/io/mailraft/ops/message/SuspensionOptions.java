@@ -67,7 +67,7 @@ public final class SuspensionOptions {
     }
   }
 
-  @Mixin private OrderOptions options = new OrderOptions();
+  @Mixin private AuthorOptions options = new AuthorOptions();
 
   /**
    * Sends an order and prints the result. Returns the exit status.

@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.node.LogConfig;
 import io.mailraft.mail.header.SendingZoneHeader;
@@ -28,7 +28,7 @@ public record HookDecision(
     Optional<String> sender,
     Optional<Duration> defer,
     Optional<String> zone,
-    Optional<DkimOrder> dkim,
+    Optional<DkimChoice> dkim,
     Optional<String> hold,
     Optional<String> discard) {
   private static final Logger LOG = LoggerFactory.getLogger(HookDecision.class);
@@ -65,7 +65,7 @@ public record HookDecision(
   }
 
   /** Returns this decision with other DKIM keys. */
-  HookDecision withDkim(DkimOrder keys) {
+  HookDecision withDkim(DkimChoice keys) {
     return new HookDecision(sender, defer, zone, Optional.of(keys), hold, discard);
   }
 

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.DkimKey;
-import io.mailraft.api.log.DkimOrder;
 import io.mailraft.mail.smtp.SmtpPath;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +38,7 @@ final class HookDecisionReader {
   private Optional<String> sender = Optional.empty();
   private Optional<Duration> defer = Optional.empty();
   private Optional<String> zone = Optional.empty();
-  private Optional<DkimOrder> dkim = Optional.empty();
+  private Optional<DkimChoice> dkim = Optional.empty();
   private Optional<String> error = Optional.empty();
   private int code;
 
@@ -122,40 +122,40 @@ final class HookDecisionReader {
         .orElse("");
   }
 
-  private static Optional<DkimOrder> dkim(JsonParser json, JsonToken value) throws IOException {
+  private static Optional<DkimChoice> dkim(JsonParser json, JsonToken value) throws IOException {
     if (value == JsonToken.VALUE_NULL || value == JsonToken.VALUE_FALSE) {
       return Optional.empty();
     }
     expect(value, JsonToken.START_OBJECT, "dkim", "an object");
-    DkimOrder.Builder order = DkimOrder.newBuilder();
+    DkimChoice.Builder choice = DkimChoice.newBuilder();
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String name = json.currentName();
       JsonToken inner = json.nextToken();
       switch (name) {
-        case "hashAlgo" -> text(json, inner, "dkim.hashAlgo").ifPresent(order::setHashAlgo);
-        case "keys" -> keys(json, inner, order);
+        case "hashAlgo" -> text(json, inner, "dkim.hashAlgo").ifPresent(choice::setHashAlgo);
+        case "keys" -> keys(json, inner, choice);
         default -> json.skipChildren();
       }
     }
-    return Optional.of(order.build());
+    return Optional.of(choice.build());
   }
 
-  private static void keys(JsonParser json, JsonToken value, DkimOrder.Builder order)
+  private static void keys(JsonParser json, JsonToken value, DkimChoice.Builder choice)
       throws IOException {
     if (value == JsonToken.VALUE_NULL || value == JsonToken.VALUE_FALSE) {
       return;
     }
     if (value != JsonToken.START_ARRAY) {
-      order.addKeys(key(json, value));
+      choice.addKeys(key(json, value));
       return;
     }
     for (JsonToken entry = json.nextToken();
         entry != JsonToken.END_ARRAY;
         entry = json.nextToken()) {
-      if (order.getKeysCount() == KEYS_MAX) {
+      if (choice.getKeysCount() == KEYS_MAX) {
         throw new IOException("dkim.keys: more than " + KEYS_MAX);
       }
-      order.addKeys(key(json, entry));
+      choice.addKeys(key(json, entry));
     }
   }
 

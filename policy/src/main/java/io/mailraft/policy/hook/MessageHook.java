@@ -1,7 +1,7 @@
 package io.mailraft.policy.hook;
 
 import com.linecorp.armeria.common.QueryParams;
-import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.config.hook.HookConfig;
 import io.mailraft.security.auth.HookClient;
 import io.mailraft.security.secrets.StoredSecrets;
@@ -28,11 +28,11 @@ public final class MessageHook implements AutoCloseable {
   public interface KeyStorage {
 
     /**
-     * Stores private keys, and returns the order with their ids instead.
+     * Stores private keys, and returns the choice with their ids instead.
      *
      * @throws IOException if a key is invalid; the message contains nothing of the key
      */
-    DkimOrder store(DkimOrder order) throws IOException;
+    DkimChoice store(DkimChoice choice) throws IOException;
   }
 
   /** Creates the client of {@code access.config}. */

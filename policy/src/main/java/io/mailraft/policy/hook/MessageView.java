@@ -1,7 +1,7 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.DkimKey;
-import io.mailraft.api.log.DkimOrder;
 import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.plugin.Client;
@@ -111,7 +111,7 @@ final class MessageView implements Message {
     }
     decision =
         decision.withDkim(
-            DkimOrder.newBuilder()
+            DkimChoice.newBuilder()
                 .addKeys(
                     DkimKey.newBuilder()
                         .setDomainName(domain)

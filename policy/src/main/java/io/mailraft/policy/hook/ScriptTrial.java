@@ -130,7 +130,7 @@ public record ScriptTrial(
   /** Returns the DKIM key that a function has selected. */
   private static String signature(MessageView message) {
     return message.state().decision().dkim().stream()
-        .flatMap(order -> order.getKeysList().stream())
+        .flatMap(choice -> choice.getKeysList().stream())
         .map(key -> ", sign with key " + key.getKeySelector() + " of " + key.getDomainName())
         .collect(Collectors.joining());
   }

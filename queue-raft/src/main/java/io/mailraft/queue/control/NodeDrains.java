@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * Draining nodes. They are one entry of the key-value store, so that two operators cannot drain the
  * last two nodes of a zone at the same time. Immutable.
  *
- * @param all orders by the name of their node, including those that ended with their process
+ * @param all drains by the name of their node, including those that ended with their process
  */
 public record NodeDrains(Map<String, NodeDrain> all) {
   /** Namespace in the key-value store. */
@@ -45,14 +45,14 @@ public record NodeDrains(Map<String, NodeDrain> all) {
     return stored.build();
   }
 
-  /** Returns the same orders with another one for a node. */
+  /** Returns the same drains with another one for a node. */
   public NodeDrains with(String node, NodeDrain drain) {
     Map<String, NodeDrain> next = new HashMap<>(all);
     next.put(node, drain);
     return new NodeDrains(next);
   }
 
-  /** Returns the same orders without that for a node. */
+  /** Returns the same drains without that for a node. */
   public NodeDrains without(String node) {
     Map<String, NodeDrain> next = new HashMap<>(all);
     next.remove(node);
@@ -60,7 +60,7 @@ public record NodeDrains(Map<String, NodeDrain> all) {
   }
 
   /**
-   * Returns the orders that apply to the present processes of these nodes. Nodes that join or leave
+   * Returns the drains that apply to the present processes of these nodes. Nodes that join or leave
    * the cluster drain, too.
    */
   Map<String, NodeDrain> active(Map<String, NodeRecord> nodes, MemberList members) {

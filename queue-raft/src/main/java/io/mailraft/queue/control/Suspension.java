@@ -3,11 +3,11 @@ package io.mailraft.queue.control;
 import io.mailraft.api.stored.StoredSuspension;
 
 /**
- * Order of an operator that stops delivery.
+ * Stop of deliveries by an operator.
  *
  * @param author who suspended the target
  * @param reason reason of the operator
- * @param stampMillis time of the order in Unix milliseconds
+ * @param stampMillis time of the suspension in Unix milliseconds
  * @param untilMillis time at which the suspension ends by itself; 0: never
  * @param endedMillis time at which the suspension has ended; 0 if it is active. Ended suspensions
  *     are kept for some time, because their duration does not count towards the expiry of mail

@@ -1,14 +1,14 @@
 package io.mailraft.queue.model;
 
 import io.mailraft.api.log.Envelope;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
 import java.util.Optional;
 
 /**
  * Selection of messages by their owner. {@link QueueBrowser}, {@link MessageHistory} and {@link
- * DeliveryOrders} treat messages outside their selection as unknown.
+ * MessageOperations} treat messages outside their selection as unknown.
  *
  * @param all whether all messages are selected
  * @param owner otherwise, their owner; empty for messages without one

@@ -33,13 +33,13 @@ public final class ClusterMembers {
 
   private final MemberStore store;
   private final CurrentMembers current;
-  private final DrainOrders drains;
+  private final Drains drains;
   private final InstantSource clock;
   private final NodeReplicas replicas;
   private final MembershipTask task;
 
   public ClusterMembers(
-      KeyValueStore entries, DrainOrders drains, NodeReplicas replicas, InstantSource clock) {
+      KeyValueStore entries, Drains drains, NodeReplicas replicas, InstantSource clock) {
     this.store = new MemberStore(entries, replicas);
     this.current = replicas.members();
     this.drains = drains;

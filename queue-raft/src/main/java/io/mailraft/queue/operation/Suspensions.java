@@ -247,7 +247,7 @@ public final class Suspensions {
     long now = clock.millis();
     ClusterState state = stateMachine.current();
     boolean due =
-        state.suspensions().values().stream().anyMatch(order -> order.isOver(now))
+        state.suspensions().values().stream().anyMatch(choice -> choice.isOver(now))
             || state.targets().all().entrySet().stream()
                 .anyMatch(entry -> next(entry, state.targets(), now).isPresent());
     if (due && entries.leading() && tidying.compareAndSet(false, true)) {

@@ -297,9 +297,9 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   }
 
   @Override
-  public Set<DeliveryId> orderedClaims(int node) {
+  public Set<DeliveryId> claimsWithOperation(int node) {
     self = OptionalInt.of(node);
-    return status.map(ReplicaStatus::getOrderedList).orElse(List.of()).stream()
+    return status.map(ReplicaStatus::getWithOperationList).orElse(List.of()).stream()
         .map(claim -> new DeliveryId(MessageId.of(claim.getId()), claim.getSeq()))
         .collect(Collectors.toUnmodifiableSet());
   }

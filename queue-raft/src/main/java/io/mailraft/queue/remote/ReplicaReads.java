@@ -248,10 +248,10 @@ public final class ReplicaReads implements ReplicaService {
     }
     if (request.hasNode()) {
       shard
-          .orderedClaims(request.getNode())
+          .claimsWithOperation(request.getNode())
           .forEach(
               claim ->
-                  status.addOrdered(
+                  status.addWithOperation(
                       DeliveryRef.newBuilder()
                           .setId(claim.message().toByteString())
                           .setSeq(claim.seq())));

@@ -84,11 +84,11 @@ public final class MemberStore {
   }
 
   /**
-   * Orders the removal of a member.
+   * Begins the removal of a member.
    *
    * @param successor joining node that is a voter in all groups and replaces the member
    * @param check returns why an active member must stay; empty if it need not
-   * @return false if it was ordered before
+   * @return false if the removal has begun before
    * @throws QueueException if the removal is refused, or the result is unknown after the timeout
    */
   public boolean remove(
@@ -111,7 +111,7 @@ public final class MemberStore {
         });
   }
 
-  /** Returns whether a joining node replaces a member whose removal is not ordered yet. */
+  /** Returns whether a joining node replaces a member whose removal has not begun yet. */
   boolean isReplacementPending(Member successor) {
     return successor.state() == Member.State.JOINING
         && current

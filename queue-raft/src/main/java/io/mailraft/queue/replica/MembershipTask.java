@@ -336,7 +336,7 @@ public final class MembershipTask {
   }
 
   /**
-   * Orders the removal of the node that a new one replaces.
+   * Begins the removal of the node that a new one replaces.
    *
    * @return false if the removal is refused now; the new node is joining until it is accepted
    */

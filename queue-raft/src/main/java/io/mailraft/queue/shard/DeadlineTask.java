@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard;
 
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
@@ -76,40 +76,41 @@ final class DeadlineTask {
     if (message.isEmpty()) {
       return true;
     }
-    OrderDeliveries.Builder order = order(message.get());
+    DeliveryOperation.Builder operation = operation(message.get());
     for (int seq = 1; seq <= message.get().getRecipients(); seq++) {
       DeliveryId delivery = new DeliveryId(id, seq);
       if (DeliveryTable.find(delivery, view)
               .filter(row -> DeliveryTable.isOpen(row.getState()))
               .isPresent()
           && view.get(ShardKeys.CLAIM, ShardKeys.delivery(delivery)).isEmpty()) {
-        order.addDeliveries(DeliveryRef.newBuilder().setId(id.toByteString()).setSeq(seq));
+        operation.addDeliveries(DeliveryRef.newBuilder().setId(id.toByteString()).setSeq(seq));
       }
-      if (order.getDeliveriesCount() == BATCH) {
-        if (!commit(order)) {
+      if (operation.getDeliveriesCount() == BATCH) {
+        if (!commit(operation)) {
           return false;
         }
-        order = order(message.get());
+        operation = operation(message.get());
       }
     }
-    return order.getDeliveriesCount() == 0 || commit(order);
+    return operation.getDeliveriesCount() == 0 || commit(operation);
   }
 
-  private boolean commit(OrderDeliveries.Builder order) throws InterruptedException {
-    boolean committed = proposer.commit(Record.newBuilder().setOrder(order));
+  private boolean commit(DeliveryOperation.Builder operation) throws InterruptedException {
+    boolean committed = proposer.commit(Record.newBuilder().setOperation(operation));
     if (committed) {
-      order
+      operation
           .getDeliveriesList()
           .forEach(
               ref ->
-                  UnattemptedExpiryTask.log(ShardStateMachine.idOf(ref), order.getReason(), view));
+                  UnattemptedExpiryTask.log(
+                      ShardStateMachine.idOf(ref), operation.getReason(), view));
     }
     return committed;
   }
 
-  private static OrderDeliveries.Builder order(StoredMessage message) {
-    return OrderDeliveries.newBuilder()
-        .setKind(OrderKind.EXPIRE_AT_DEADLINE)
+  private static DeliveryOperation.Builder operation(StoredMessage message) {
+    return DeliveryOperation.newBuilder()
+        .setKind(OperationKind.EXPIRE_AT_DEADLINE)
         .setReason(
             "451 4.4.7 Not delivered by "
                 + Instant.ofEpochMilli(message.getEnvelope().getDeliverByMillis())

@@ -2,9 +2,9 @@ package io.mailraft.queue.shard;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
-import io.mailraft.api.log.OrderDeliveries;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
@@ -61,8 +61,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * the depth of the queue (I9). A delivery has at most one owner, because a claim requires the
  * {@code ready} row and removes it (I4).
  *
- * <p>An order for a claimed delivery can wait for the end of the claim. It then applies in the same
- * entry, so that no other claim comes first.
+ * <p>An operation for a claimed delivery can wait for the end of the claim. It then applies in the
+ * same entry, so that no other claim comes first.
  */
 final class DeliveryTable {
 
@@ -77,8 +77,8 @@ final class DeliveryTable {
   private final OldestDeliveryTracker oldestDeliveryTracker;
   private final Map<DeliveryId, ClaimOwner> claims = new HashMap<>();
 
-  /** Orders that apply at the end of a claim. Any thread can read them. */
-  private final Map<DeliveryId, OrderedClaim> orderedClaims = new ConcurrentHashMap<>();
+  /** Operations that apply at the end of a claim. Any thread can read them. */
+  private final Map<DeliveryId, ClaimWithOperation> claimsWithOperation = new ConcurrentHashMap<>();
 
   private final List<Event> events = new ArrayList<>();
 
@@ -90,12 +90,12 @@ final class DeliveryTable {
   }
 
   /**
-   * Claim with an order that applies at its end.
+   * Claim with an operation that applies at its end.
    *
    * @param node number of the node that has the claim
-   * @param order order without its deliveries
+   * @param operation operation without its deliveries
    */
-  record OrderedClaim(int node, OrderDeliveries order) {}
+  record ClaimWithOperation(int node, DeliveryOperation operation) {}
 
   /** Change of state that is dispatched to the leader after the entry was written. */
   sealed interface Event {
@@ -114,7 +114,7 @@ final class DeliveryTable {
 
   void load(Store store) {
     claims.clear();
-    orderedClaims.clear();
+    claimsWithOperation.clear();
     events.clear();
     oldestDeliveryTracker.load(store);
     store.scan(
@@ -142,20 +142,22 @@ final class DeliveryTable {
         ShardKeys.FIRST,
         ShardKeys.end(),
         (key, value) -> {
-          loadOrder(ShardKeys.lastDelivery(key), value);
+          loadOperation(ShardKeys.lastDelivery(key), value);
           return true;
         });
   }
 
-  private void loadOrder(DeliveryId delivery, byte[] value) {
+  private void loadOperation(DeliveryId delivery, byte[] value) {
     ClaimOwner owner = claims.get(delivery);
     if (owner == null) {
-      throw new ApplyException("an order waits for a claim of " + delivery + ", which has none");
+      throw new ApplyException(
+          "an operation waits for a claim of " + delivery + ", which has none");
     }
     try {
-      orderedClaims.put(delivery, new OrderedClaim(owner.node(), OrderDeliveries.parseFrom(value)));
+      claimsWithOperation.put(
+          delivery, new ClaimWithOperation(owner.node(), DeliveryOperation.parseFrom(value)));
     } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the order for delivery " + delivery, e);
+      throw new ApplyException("cannot parse the operation for delivery " + delivery, e);
     }
   }
 
@@ -320,7 +322,7 @@ final class DeliveryTable {
   }
 
   /** Queues a deferred delivery. Returns false if the delivery is not deferred. */
-  boolean release(DeliveryId delivery, Batch batch) {
+  boolean requeueDue(DeliveryId delivery, Batch batch) {
     Optional<StoredDelivery> row = find(delivery, batch);
     if (row.isEmpty() || row.get().getState() != DeliveryState.DELIVERY_DEFERRED) {
       return false;
@@ -361,28 +363,29 @@ final class DeliveryTable {
   }
 
   /**
-   * Makes an order apply at the end of a claim. It replaces an earlier one. Returns false if the
-   * delivery is not claimed.
+   * Makes an operation apply at the end of a claim. It replaces an earlier one. Returns false if
+   * the delivery is not claimed.
    */
-  boolean orderAfterClaim(DeliveryId delivery, OrderDeliveries order, Batch batch) {
+  boolean applyAfterClaim(DeliveryId delivery, DeliveryOperation operation, Batch batch) {
     ClaimOwner owner = claims.get(delivery);
     if (owner == null) {
       return false;
     }
-    OrderDeliveries waiting = order.toBuilder().clearDeliveries().clearAfterClaim().build();
+    DeliveryOperation waiting = operation.toBuilder().clearDeliveries().clearAfterClaim().build();
     batch.put(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery), waiting.toByteArray());
-    orderedClaims.put(delivery, new OrderedClaim(owner.node(), waiting));
+    claimsWithOperation.put(delivery, new ClaimWithOperation(owner.node(), waiting));
     return true;
   }
 
-  /** Returns the order that applies at the end of the claim of a delivery. */
-  Optional<OrderDeliveries> orderAfterClaim(DeliveryId delivery) {
-    return Optional.ofNullable(orderedClaims.get(delivery)).map(OrderedClaim::order);
+  /** Returns the operation that applies at the end of the claim of a delivery. */
+  Optional<DeliveryOperation> operationAfterClaim(DeliveryId delivery) {
+    return Optional.ofNullable(claimsWithOperation.get(delivery))
+        .map(ClaimWithOperation::operation);
   }
 
-  /** Returns a live view of the claims with an order that applies at their end. */
-  Map<DeliveryId, OrderedClaim> orderedClaims() {
-    return orderedClaims;
+  /** Returns a live view of the claims with an operation that applies at their end. */
+  Map<DeliveryId, ClaimWithOperation> claimsWithOperation() {
+    return claimsWithOperation;
   }
 
   /**
@@ -446,10 +449,10 @@ final class DeliveryTable {
     }
   }
 
-  /** Applies an order to hold a delivery. Returns false unless it is queued or deferred. */
-  boolean hold(DeliveryId delivery, OrderDeliveries order, AppliedPosition at, Batch batch) {
-    boolean held = hold(delivery, order.getReason(), at, batch);
-    if (held && order.getPoison()) {
+  /** Applies an operation to hold a delivery. Returns false unless it is queued or deferred. */
+  boolean hold(DeliveryId delivery, DeliveryOperation operation, AppliedPosition at, Batch batch) {
+    boolean held = hold(delivery, operation.getReason(), at, batch);
+    if (held && operation.getPoison()) {
       batch.put(ShardKeys.POISON, ShardKeys.delivery(delivery), ShardKeys.NONE);
     }
     return held;
@@ -647,7 +650,7 @@ final class DeliveryTable {
   /** Returns the host to store with an ended delivery. Most rows do not need it. */
   private static String lastHost(
       StoredDelivery before, DeliveryState end, StoredEvent.Builder event) {
-    boolean byOperator = !event.getOrder().isEmpty();
+    boolean byOperator = !event.getOperation().isEmpty();
     if (byOperator || (end == DeliveryState.END_DELIVERED && before.getNotify().isEmpty())) {
       return "";
     }
@@ -725,7 +728,7 @@ final class DeliveryTable {
       throw new ApplyException("delivery " + delivery + " is not claimed");
     }
     batch.delete(ShardKeys.CLAIM, ShardKeys.delivery(delivery));
-    if (orderedClaims.remove(delivery) != null) {
+    if (claimsWithOperation.remove(delivery) != null) {
       batch.delete(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery));
     }
     counters.add(owner.lane(), State.CLAIMED, -1);

@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard;
 
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Incident;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
@@ -85,16 +85,16 @@ public final class IncidentTable {
   }
 
   private void hold(DeliveryId delivery, String reason, AppliedPosition at, Batch batch) {
-    OrderDeliveries order =
-        OrderDeliveries.newBuilder()
-            .setKind(OrderKind.HOLD)
+    DeliveryOperation operation =
+        DeliveryOperation.newBuilder()
+            .setKind(OperationKind.HOLD)
             .setReason(reason)
             .setPoison(true)
             .build();
-    // An order of an operator that waits for the end of the claim has precedence.
-    if (deliveries.orderAfterClaim(delivery).isEmpty()
-        && !deliveries.orderAfterClaim(delivery, order, batch)) {
-      var _ = deliveries.hold(delivery, order, at, batch);
+    // An operation of an operator that waits for the end of the claim has precedence.
+    if (deliveries.operationAfterClaim(delivery).isEmpty()
+        && !deliveries.applyAfterClaim(delivery, operation, batch)) {
+      var _ = deliveries.hold(delivery, operation, at, batch);
     }
   }
 

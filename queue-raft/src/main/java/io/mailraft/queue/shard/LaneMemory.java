@@ -1,7 +1,7 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.log.DeliveryRef;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
@@ -91,10 +91,10 @@ final class LaneMemory {
           .mapToLong(LaneMemory::bytes)
           .sum();
     }
-    OrderKind order = record.getOrder().getKind();
+    OperationKind operation = record.getOperation().getKind();
     List<DeliveryRef> queued =
-        order == OrderKind.RETRY || order == OrderKind.RESUME
-            ? record.getOrder().getDeliveriesList()
+        operation == OperationKind.RETRY || operation == OperationKind.RELEASE
+            ? record.getOperation().getDeliveriesList()
             : record.getReschedule().getDeliveriesList();
     return queued.size() * bytes(DOMAIN_CHARS_MAX);
   }

@@ -517,12 +517,12 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
   }
 
   @Override
-  public Set<DeliveryId> orderedClaims(int node) {
+  public Set<DeliveryId> claimsWithOperation(int node) {
     Optional<ShardTotals> remote = remoteTotals();
     if (remote.isPresent()) {
-      return remote.get().orderedClaims(node);
+      return remote.get().claimsWithOperation(node);
     }
-    Map<DeliveryId, DeliveryTable.OrderedClaim> all = stateMachine.orderedClaims();
+    Map<DeliveryId, DeliveryTable.ClaimWithOperation> all = stateMachine.claimsWithOperation();
     return all.isEmpty()
         ? Set.of()
         : all.entrySet().stream()

@@ -9,7 +9,7 @@ import io.mailraft.api.log.DropUploads;
 import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.ForgetKeys;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.ReleaseDeferred;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreMessage;
@@ -456,9 +456,7 @@ final class ShardLeader implements AutoCloseable {
                 return due.size() < REFS_MAX;
               });
       if (!due.isEmpty()
-          && await(
-                  Record.newBuilder()
-                      .setRelease(ReleaseDeferred.newBuilder().addAllDeliveries(due)))
+          && await(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addAllDeliveries(due)))
               .isEmpty()) {
         return;
       }

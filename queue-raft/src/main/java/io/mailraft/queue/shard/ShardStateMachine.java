@@ -6,6 +6,7 @@ import io.mailraft.api.link.RecentResults;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DelayCheck;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.ExpireDeliveries;
@@ -14,8 +15,7 @@ import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.api.log.LaterCheck;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.NotificationRef;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.OverdueDelivery;
@@ -268,11 +268,11 @@ final class ShardStateMachine implements ReplicatedState {
   }
 
   /**
-   * Returns a live view of the claims with an order that applies at their end. Any thread can read
-   * it.
+   * Returns a live view of the claims with an operation that applies at their end. Any thread can
+   * read it.
    */
-  Map<DeliveryId, DeliveryTable.OrderedClaim> orderedClaims() {
-    return deliveries.orderedClaims();
+  Map<DeliveryId, DeliveryTable.ClaimWithOperation> claimsWithOperation() {
+    return deliveries.claimsWithOperation();
   }
 
   /** Returns the claims. Call only within {@link #attach} or on the apply thread. */
@@ -300,12 +300,12 @@ final class ShardStateMachine implements ReplicatedState {
       case CLAIM -> claim(record.getClaim(), at, batch);
       case OUTCOMES -> outcomes(record.getOutcomes(), at, batch);
       case RETURN_CLAIMS -> returnClaims(record.getReturnClaims(), at, batch);
-      case RELEASE -> {
-        int released = 0;
-        for (DeliveryRef ref : record.getRelease().getDeliveriesList()) {
-          released += deliveries.release(idOf(ref), batch) ? 1 : 0;
+      case REQUEUE -> {
+        int requeued = 0;
+        for (DeliveryRef ref : record.getRequeue().getDeliveriesList()) {
+          requeued += deliveries.requeueDue(idOf(ref), batch) ? 1 : 0;
         }
-        yield new ApplyResult.Accepted(at.index(), released);
+        yield new ApplyResult.Accepted(at.index(), requeued);
       }
       case FENCE -> fence(record.getFence(), at, batch);
       case FORGET_KEYS ->
@@ -341,7 +341,7 @@ final class ShardStateMachine implements ReplicatedState {
             ? new ApplyResult.Accepted(at.index(), 1)
             : new ApplyResult.Refused(at.index(), "no timeline of delivery " + delivery);
       }
-      case ORDER -> order(record.getOrder(), at, batch);
+      case OPERATION -> apply(record.getOperation(), at, batch);
       case RESCHEDULE -> {
         RescheduleDeliveries reschedule = record.getReschedule();
         int changed = 0;
@@ -425,13 +425,16 @@ final class ShardStateMachine implements ReplicatedState {
     if (refusal.isEmpty()) {
       for (Recipient recipient : record.getRecipientsList()) {
         if (!recipient.getDiscarded().isEmpty()) {
-          OrderDeliveries order =
-              OrderDeliveries.newBuilder()
-                  .setKind(OrderKind.CANCEL)
+          DeliveryOperation operation =
+              DeliveryOperation.newBuilder()
+                  .setKind(OperationKind.CANCEL)
                   .setReason(recipient.getDiscarded())
                   .build();
           endWaiting(
-              new DeliveryId(MessageId.of(record.getId()), recipient.getSeq()), order, at, batch);
+              new DeliveryId(MessageId.of(record.getId()), recipient.getSeq()),
+              operation,
+              at,
+              batch);
         }
       }
     }
@@ -510,9 +513,9 @@ final class ShardStateMachine implements ReplicatedState {
         accepted += incidents.add(delivery, outcome.getIncident(), at, batch) ? 1 : 0;
       } else if (isOwner(delivery, record.getNode(), record.getEpoch(), outcome.getClaim())) {
         accepted++;
-        Optional<OrderDeliveries> order = deliveries.orderAfterClaim(delivery);
+        Optional<DeliveryOperation> operation = deliveries.operationAfterClaim(delivery);
         outcome(delivery, outcome, record.getNode(), at, batch);
-        orderAfterClaim(delivery, order, at, batch);
+        applyAfterClaim(delivery, operation, at, batch);
       } else if (outcome.getKind() == io.mailraft.api.log.OutcomeKind.DELIVERED
           && deliveries.removeDelivered(delivery, batch)) {
         // The remote host accepted the message, so another attempt would send a duplicate (I6). The
@@ -615,16 +618,18 @@ final class ShardStateMachine implements ReplicatedState {
   }
 
   private void returnClaim(DeliveryId delivery, AppliedPosition at, Batch batch) {
-    Optional<OrderDeliveries> order = deliveries.orderAfterClaim(delivery);
+    Optional<DeliveryOperation> operation = deliveries.operationAfterClaim(delivery);
     deliveries.returnClaim(delivery, batch);
-    orderAfterClaim(delivery, order, at, batch);
+    applyAfterClaim(delivery, operation, at, batch);
   }
 
-  /** Applies an order that waited for the end of a claim, unless the delivery has ended, too. */
-  private void orderAfterClaim(
-      DeliveryId delivery, Optional<OrderDeliveries> order, AppliedPosition at, Batch batch) {
-    if (order.isPresent()) {
-      var _ = order(delivery, order.get(), at, batch);
+  /**
+   * Applies an operation that waited for the end of a claim, unless the delivery has ended, too.
+   */
+  private void applyAfterClaim(
+      DeliveryId delivery, Optional<DeliveryOperation> operation, AppliedPosition at, Batch batch) {
+    if (operation.isPresent()) {
+      var _ = apply(delivery, operation.get(), at, batch);
     }
   }
 
@@ -672,41 +677,41 @@ final class ShardStateMachine implements ReplicatedState {
     return new ApplyResult.Accepted(at.index(), stale.size());
   }
 
-  private ApplyResult order(OrderDeliveries record, AppliedPosition at, Batch batch) {
+  private ApplyResult apply(DeliveryOperation record, AppliedPosition at, Batch batch) {
     int changed = 0;
     for (DeliveryRef ref : record.getDeliveriesList()) {
       DeliveryId delivery = idOf(ref);
-      boolean waits = record.getAfterClaim() && deliveries.orderAfterClaim(delivery, record, batch);
-      changed += !waits && order(delivery, record, at, batch) ? 1 : 0;
+      boolean waits = record.getAfterClaim() && deliveries.applyAfterClaim(delivery, record, batch);
+      changed += !waits && apply(delivery, record, at, batch) ? 1 : 0;
     }
     return new ApplyResult.Accepted(at.index(), changed);
   }
 
-  /** Applies an order to a delivery. Returns whether the delivery has changed. */
-  private boolean order(
-      DeliveryId delivery, OrderDeliveries record, AppliedPosition at, Batch batch) {
+  /** Applies an operation to a delivery. Returns whether the delivery has changed. */
+  private boolean apply(
+      DeliveryId delivery, DeliveryOperation record, AppliedPosition at, Batch batch) {
     return switch (record.getKind()) {
       case HOLD -> deliveries.hold(delivery, record, at, batch);
-      case RESUME -> deliveries.resume(delivery, record.getReason(), at.stampMillis(), batch);
+      case RELEASE -> deliveries.resume(delivery, record.getReason(), at.stampMillis(), batch);
       case RETRY -> deliveries.retry(delivery, record.getReason(), at.stampMillis(), batch);
       case MOVE -> deliveries.move(delivery, record.getZone(), record.getReason(), batch);
       case CANCEL, EXPIRE_AT_DEADLINE, BOUNCE -> endWaiting(delivery, record, at, batch);
-      case ORDER_KIND_UNSPECIFIED, UNRECOGNIZED ->
+      case OPERATION_KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new ApplyException(
-              "unknown kind of order "
+              "unknown kind of operation "
                   + record.getKindValue()
                   + ": a newer version of mailraft wrote this log; start that version");
     };
   }
 
   private boolean endWaiting(
-      DeliveryId delivery, OrderDeliveries record, AppliedPosition at, Batch batch) {
+      DeliveryId delivery, DeliveryOperation record, AppliedPosition at, Batch batch) {
     if (!deliveries.removeCancelled(delivery, batch)) {
       return false;
     }
     StoredEvent.Builder event = StoredEvent.newBuilder();
-    if (record.getKind() == OrderKind.BOUNCE) {
-      event.setReply(record.getText()).setOrder(record.getReason());
+    if (record.getKind() == OperationKind.BOUNCE) {
+      event.setReply(record.getText()).setOperation(record.getReason());
     } else {
       event.setReply(record.getReason());
     }
@@ -718,7 +723,7 @@ final class ShardStateMachine implements ReplicatedState {
           default -> DeliveryState.END_CANCELLED;
         },
         event,
-        record.getKind() != OrderKind.CANCEL || record.getNotify() ? FAILURE : Optional.empty(),
+        record.getKind() != OperationKind.CANCEL || record.getNotify() ? FAILURE : Optional.empty(),
         at,
         0,
         batch);

@@ -50,8 +50,8 @@ final class SuspensionFilter {
     before
         .all()
         .forEach(
-            (target, order) -> {
-              if (order.isActive() && now.find(target.kind(), target.name()).isEmpty()) {
+            (target, suspension) -> {
+              if (suspension.isActive() && now.find(target.kind(), target.name()).isEmpty()) {
                 ended.add(target.kind());
               }
             });

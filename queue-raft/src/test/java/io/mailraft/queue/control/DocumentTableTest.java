@@ -108,7 +108,7 @@ class DocumentTableTest {
   }
 
   @Test
-  void a_version_has_its_text_author_time_comment_and_standing_orders() {
+  void a_version_has_its_text_author_time_comment_and_standing_reroutes() {
     apply(set(0, "a: \u00fc").setComment("first").putReroutes("old", "bulk").putReroutes("b", "c"));
     apply(set(1, "b").setAuthor("bob"));
     ClusterDocument first =
@@ -127,7 +127,7 @@ class DocumentTableTest {
   }
 
   @Test
-  void orders_stand_until_a_record_leaves_them_out() {
+  void reroutes_stand_until_a_record_leaves_them_out() {
     apply(set(0, "a").putReroutes("old", "bulk"));
     assertThat(current().reroutes()).isEqualTo(Map.of("old", "bulk"));
     reload();

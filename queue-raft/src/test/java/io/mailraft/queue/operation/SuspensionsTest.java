@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Suspended domains, sites and accounts, from the order to the claims. */
+/** Suspended domains, sites and accounts, from the suspension to the claims. */
 @Tag("slow")
 class SuspensionsTest {
   private static final SuspensionTarget ACCOUNT = new SuspensionTarget(Kind.ACCOUNT, "shop");

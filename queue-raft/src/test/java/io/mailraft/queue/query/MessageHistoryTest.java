@@ -32,7 +32,7 @@ import io.mailraft.queue.model.MessagePage;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.shard.Shard;
@@ -273,11 +273,11 @@ class MessageHistoryTest {
       MessageId id = submit(queue, 2, "shop@example.com", "receipt");
       await("deferrals", () -> queue.history().events(id, "", 10).events().size() == 3);
       assertThat(queue.history().message(id).orElseThrow().endedMillis()).isEmpty();
-      assertThat(queue.orders().cancel(id, 1, "by the operator: wrong address"))
-          .isEqualTo(DeliveryOrders.Result.DONE);
+      assertThat(queue.operations().cancel(id, 1, "by the operator: wrong address"))
+          .isEqualTo(MessageOperations.Result.DONE);
       cluster.sink("n1").manner(Manner.DELIVER);
-      assertThat(queue.orders().sendNow(id, 2, "by the operator: it is urgent"))
-          .isEqualTo(DeliveryOrders.Result.DONE);
+      assertThat(queue.operations().sendNow(id, 2, "by the operator: it is urgent"))
+          .isEqualTo(MessageOperations.Result.DONE);
       await("the end", () -> queue.history().message(id).orElseThrow().endedMillis().isPresent());
 
       MessageSummary message = queue.history().message(id).orElseThrow();

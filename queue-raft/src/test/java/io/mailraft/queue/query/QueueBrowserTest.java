@@ -15,9 +15,9 @@ import io.mailraft.queue.Sink.Manner;
 import io.mailraft.queue.model.DeliveryPage;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.operation.DeliveryOrders;
-import io.mailraft.queue.operation.DeliveryOrders.Action;
-import io.mailraft.queue.operation.DeliveryOrders.Result;
+import io.mailraft.queue.operation.MessageOperations;
+import io.mailraft.queue.operation.MessageOperations.Action;
+import io.mailraft.queue.operation.MessageOperations.Result;
 import io.mailraft.queue.query.QueueBrowser.State;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Lists of the queue's content, and orders for single deliveries. */
+/** Lists of the queue's content, and operations for single deliveries. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class QueueBrowserTest {
@@ -176,34 +176,35 @@ class QueueBrowserTest {
             .extracting(ListedDelivery::seq)
             .containsExactly(2, 3);
       }
-      DeliveryOrders orders = cluster.queue("n2").orders();
-      assertThat(orders.cancel(id, 1, "n2 wants it so")).isEqualTo(Result.DONE);
-      assertThat(orders.cancel(id, 1, "again")).isEqualTo(Result.UNKNOWN);
-      assertThat(orders.cancel(id, 4, "there is none")).isEqualTo(Result.UNKNOWN);
-      assertThat(orders.sendNow(id, 0, "there is none")).isEqualTo(Result.UNKNOWN);
-      assertThat(orders.sendNow(new MessageId(1, 0), 1, "there is none")).isEqualTo(Result.UNKNOWN);
-      assertThat(orders.sendNow(new MessageId(1, 9), 1, "no shard")).isEqualTo(Result.UNKNOWN);
+      MessageOperations operations = cluster.queue("n2").operations();
+      assertThat(operations.cancel(id, 1, "n2 wants it so")).isEqualTo(Result.DONE);
+      assertThat(operations.cancel(id, 1, "again")).isEqualTo(Result.UNKNOWN);
+      assertThat(operations.cancel(id, 4, "there is none")).isEqualTo(Result.UNKNOWN);
+      assertThat(operations.sendNow(id, 0, "there is none")).isEqualTo(Result.UNKNOWN);
+      assertThat(operations.sendNow(new MessageId(1, 0), 1, "there is none"))
+          .isEqualTo(Result.UNKNOWN);
+      assertThat(operations.sendNow(new MessageId(1, 9), 1, "no shard")).isEqualTo(Result.UNKNOWN);
       for (String node : cluster.peers().keySet()) {
         cluster.sink(node).manner(Manner.HOLD);
       }
-      assertThat(orders.sendNow(id, 2, "n2 wants it so")).isEqualTo(Result.DONE);
+      assertThat(operations.sendNow(id, 2, "n2 wants it so")).isEqualTo(Result.DONE);
       QueueBrowser browser = cluster.queue("n2").browser();
       await("a claim", () -> browser.zone(ZONE).claimed() == 1);
-      assertThat(orders.cancel(id, 2, "too late")).isEqualTo(Result.CLAIMED);
-      assertThat(orders.sendNow(id, 2, "it is being sent")).isEqualTo(Result.CLAIMED);
+      assertThat(operations.cancel(id, 2, "too late")).isEqualTo(Result.CLAIMED);
+      assertThat(operations.sendNow(id, 2, "it is being sent")).isEqualTo(Result.CLAIMED);
       assertThat(browser.deliveries(id, 1, 10))
           .extracting(row -> row.delivery().getState(), ListedDelivery::claimed)
           .containsExactly(
               tuple(DeliveryState.END_CANCELLED, false),
               tuple(DeliveryState.QUEUED, true),
               tuple(DeliveryState.DELIVERY_DEFERRED, false));
-      assertThat(orders.cancel(id, 3, "n2 wants it so")).isEqualTo(Result.DONE);
+      assertThat(operations.cancel(id, 3, "n2 wants it so")).isEqualTo(Result.DONE);
       await("only the claimed one is left", () -> total(browser.zone(ZONE)) == 1);
     }
   }
 
   @Test
-  void deliveries_are_held_and_resumed_by_order_of_any_node() throws Exception {
+  void deliveries_are_held_and_resumed_by_operation_of_any_node() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
       Queue queue = cluster.startAll().queue("n1");
       for (String node : cluster.peers().keySet()) {
@@ -212,19 +213,20 @@ class QueueBrowserTest {
       MessageId id = submit(queue, body(10), 3);
       QueueBrowser browser = cluster.queue("n2").browser();
       await("deferral", () -> browser.zone(ZONE).deferred() == 3);
-      DeliveryOrders orders = cluster.queue("n2").orders();
-      assertThat(orders.order(Action.RESUME, id, 0, "nothing is held"))
-          .extracting(DeliveryOrders.Changed::result)
+      MessageOperations operations = cluster.queue("n2").operations();
+      assertThat(operations.apply(Action.RESUME, id, 0, "nothing is held"))
+          .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.OTHER, Result.OTHER, Result.OTHER);
-      assertThat(orders.order(Action.HOLD, id, 2, "held by ann: why"))
-          .extracting(DeliveryOrders.Changed::result)
+      assertThat(operations.apply(Action.HOLD, id, 2, "held by ann: why"))
+          .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE);
-      assertThat(orders.order(Action.CANCEL, id, 3, "cancelled by ann: why"))
-          .extracting(DeliveryOrders.Changed::result)
+      assertThat(operations.apply(Action.CANCEL, id, 3, "cancelled by ann: why"))
+          .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE);
-      List<DeliveryOrders.Changed> all = orders.order(Action.HOLD, id, 0, "held by bob: all");
+      List<MessageOperations.Changed> all =
+          operations.apply(Action.HOLD, id, 0, "held by bob: all");
       assertThat(all)
-          .extracting(DeliveryOrders.Changed::result)
+          .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE, Result.DONE, Result.ENDED);
       assertThat(all)
           .extracting(one -> one.row().delivery().getHeldReason())
@@ -237,14 +239,14 @@ class QueueBrowserTest {
       for (String node : cluster.peers().keySet()) {
         cluster.sink(node).manner(Manner.HOLD);
       }
-      assertThat(orders.order(Action.RESUME, id, 0, "resumed"))
-          .extracting(DeliveryOrders.Changed::result)
+      assertThat(operations.apply(Action.RESUME, id, 0, "resumed"))
+          .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE, Result.DONE, Result.ENDED);
       await("claims", () -> browser.zone(ZONE).claimed() == 2);
-      assertThat(orders.order(Action.HOLD, id, 0, "too late"))
-          .extracting(DeliveryOrders.Changed::result)
+      assertThat(operations.apply(Action.HOLD, id, 0, "too late"))
+          .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.CLAIMED, Result.CLAIMED, Result.ENDED);
-      assertThat(orders.order(Action.HOLD, new MessageId(1, 0), 0, "there is none")).isEmpty();
+      assertThat(operations.apply(Action.HOLD, new MessageId(1, 0), 0, "there is none")).isEmpty();
     }
   }
 

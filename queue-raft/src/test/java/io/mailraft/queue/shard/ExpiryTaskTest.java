@@ -4,18 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.FenceNode;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.ReleaseDeferred;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
@@ -152,11 +152,11 @@ class ExpiryTaskTest {
     return new ClaimOwner(1, EPOCH, LANE, 0).ref(delivery);
   }
 
-  private void order(OrderKind kind, DeliveryId delivery) {
+  private void operation(OperationKind kind, DeliveryId delivery) {
     apply(
         Record.newBuilder()
-            .setOrder(
-                OrderDeliveries.newBuilder()
+            .setOperation(
+                DeliveryOperation.newBuilder()
                     .setKind(kind)
                     .setReason("by the operator")
                     .addDeliveries(ref(delivery))));
@@ -240,8 +240,7 @@ class ExpiryTaskTest {
     DeliveryId delivery = store();
     claim(delivery);
     outcome(delivery, OutcomeKind.DEFERRED);
-    apply(
-        Record.newBuilder().setRelease(ReleaseDeferred.newBuilder().addDeliveries(ref(delivery))));
+    apply(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addDeliveries(ref(delivery))));
     pass(LIMIT.multipliedBy(2));
     assertThat(state(delivery)).isEqualTo(DeliveryState.END_EXPIRED);
     assertThat(row(delivery).getReply())
@@ -283,7 +282,7 @@ class ExpiryTaskTest {
                 outcome(delivery, OutcomeKind.DEFERRED);
                 apply(
                     Record.newBuilder()
-                        .setRelease(ReleaseDeferred.newBuilder().addDeliveries(ref(delivery))));
+                        .setRequeue(RequeueDue.newBuilder().addDeliveries(ref(delivery))));
               }
               return commit(record);
             });
@@ -311,12 +310,12 @@ class ExpiryTaskTest {
   void a_held_delivery_does_not_expire_and_its_waiting_time_starts_again_when_it_is_resumed()
       throws InterruptedException {
     DeliveryId delivery = store();
-    order(OrderKind.HOLD, delivery);
+    operation(OperationKind.HOLD, delivery);
     DeliveryId other = store();
     pass(LIMIT.multipliedBy(5));
     assertThat(state(delivery)).isEqualTo(DeliveryState.HELD);
     assertThat(state(other)).isEqualTo(DeliveryState.END_EXPIRED);
-    order(OrderKind.RESUME, delivery);
+    operation(OperationKind.RELEASE, delivery);
     pass(LIMIT.minusMinutes(5));
     assertThat(state(delivery)).isEqualTo(DeliveryState.QUEUED);
     pass(Duration.ofMinutes(10));
@@ -330,11 +329,11 @@ class ExpiryTaskTest {
         List.of(
             new SuspensionTarget(SuspensionTarget.Kind.DOMAIN, LANE.domain()),
             new SuspensionTarget(SuspensionTarget.Kind.ACCOUNT, "shop"))) {
-      Suspension order = new Suspension("ann", "asked", nowMillis);
-      targets = new SuspendedTargets(Map.of(target, order));
+      Suspension suspension = new Suspension("ann", "asked", nowMillis);
+      targets = new SuspendedTargets(Map.of(target, suspension));
       pass(LIMIT.multipliedBy(3));
       assertThat(state(delivery)).as("%s", target).isEqualTo(DeliveryState.QUEUED);
-      targets = new SuspendedTargets(Map.of(target, order.ended(nowMillis)));
+      targets = new SuspendedTargets(Map.of(target, suspension.ended(nowMillis)));
       pass(LIMIT.dividedBy(2));
       assertThat(state(delivery)).as("%s, resumed", target).isEqualTo(DeliveryState.QUEUED);
     }
@@ -366,8 +365,7 @@ class ExpiryTaskTest {
     claim(delivery);
     outcome(delivery, OutcomeKind.DEFERRED);
     pass(Duration.ofMinutes(10));
-    apply(
-        Record.newBuilder().setRelease(ReleaseDeferred.newBuilder().addDeliveries(ref(delivery))));
+    apply(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addDeliveries(ref(delivery))));
     task.run(SETTINGS);
     assertThat(state(delivery)).isEqualTo(DeliveryState.QUEUED);
     pass(Duration.ofMinutes(10));
@@ -379,8 +377,7 @@ class ExpiryTaskTest {
     long sendAt = nowMillis + Duration.ofDays(1).toMillis();
     DeliveryId delivery = store(nowMillis, Envelope.newBuilder().setSendAtMillis(sendAt).build());
     pass(Duration.ofDays(1));
-    apply(
-        Record.newBuilder().setRelease(ReleaseDeferred.newBuilder().addDeliveries(ref(delivery))));
+    apply(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addDeliveries(ref(delivery))));
     pass(LIMIT.minusMinutes(5));
     assertThat(state(delivery)).isEqualTo(DeliveryState.QUEUED);
     pass(Duration.ofMinutes(10));

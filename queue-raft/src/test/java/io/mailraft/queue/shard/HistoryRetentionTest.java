@@ -3,16 +3,16 @@ package io.mailraft.queue.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.DkimKey;
-import io.mailraft.api.log.DkimOrder;
 import io.mailraft.api.log.DropUploads;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ForgetKeys;
 import io.mailraft.api.log.IdempotencyKey;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
@@ -76,17 +76,17 @@ class HistoryRetentionTest {
   /** Stores a message and cancels it. */
   private void end(int number, int recipients) {
     store(number, recipients);
-    apply(order(OrderKind.CANCEL, number, recipients));
+    apply(operation(OperationKind.CANCEL, number, recipients));
   }
 
-  private static Record.Builder order(OrderKind kind, int number, int recipients) {
+  private static Record.Builder operation(OperationKind kind, int number, int recipients) {
     ByteString id = new MessageId(number, 0).toByteString();
-    OrderDeliveries.Builder order =
-        OrderDeliveries.newBuilder().setKind(kind).setReason("by the operator");
+    DeliveryOperation.Builder operation =
+        DeliveryOperation.newBuilder().setKind(kind).setReason("by the operator");
     for (int seq = 1; seq <= recipients; seq++) {
-      order.addDeliveriesBuilder().setId(id).setSeq(seq);
+      operation.addDeliveriesBuilder().setId(id).setSeq(seq);
     }
-    return Record.newBuilder().setOrder(order);
+    return Record.newBuilder().setOperation(operation);
   }
 
   private void store(int number, int recipients) {
@@ -192,7 +192,7 @@ class HistoryRetentionTest {
     long bytesMax = 1 << 20;
     store(1, 100);
     for (int i = 0; stateMachine.historyBytes() <= 2 * bytesMax; i++) {
-      apply(order(i % 2 == 0 ? OrderKind.HOLD : OrderKind.RESUME, 1, 100));
+      apply(operation(i % 2 == 0 ? OperationKind.HOLD : OperationKind.RELEASE, 1, 100));
     }
     HistoryRetention retention = retention(bytesMax);
     for (int number = 2; number <= 200; number++) {
@@ -237,9 +237,9 @@ class HistoryRetentionTest {
     int recipients = 3;
     store(1, recipients);
     for (int i = 0; i < TimelineTable.EVENTS_MAX; i++) {
-      apply(order(i % 2 == 0 ? OrderKind.HOLD : OrderKind.RESUME, 1, recipients));
+      apply(operation(i % 2 == 0 ? OperationKind.HOLD : OperationKind.RELEASE, 1, recipients));
     }
-    apply(order(OrderKind.CANCEL, 1, recipients));
+    apply(operation(OperationKind.CANCEL, 1, recipients));
     end(2, 1);
     assertThat(rows(ShardKeys.EVENT)).isEqualTo(recipients * (TimelineTable.EVENTS_MAX + 1) + 1);
     nowMillis += KEEP.toMillis() + 1;
@@ -268,7 +268,7 @@ class HistoryRetentionTest {
                     .setEnvelope(
                         Envelope.newBuilder()
                             .setSender("a@example.com")
-                            .setDkim(DkimOrder.newBuilder().addKeys(DkimKey.getDefaultInstance())))
+                            .setDkim(DkimChoice.newBuilder().addKeys(DkimKey.getDefaultInstance())))
                     .addRecipients(
                         Recipient.newBuilder()
                             .setSeq(1)
@@ -277,9 +277,9 @@ class HistoryRetentionTest {
                             .setDomain("example.com"))));
     apply(
         Record.newBuilder()
-            .setOrder(
-                OrderDeliveries.newBuilder()
-                    .setKind(OrderKind.CANCEL)
+            .setOperation(
+                DeliveryOperation.newBuilder()
+                    .setKind(OperationKind.CANCEL)
                     .addDeliveries(
                         DeliveryRef.newBuilder()
                             .setId(new MessageId(1, 0).toByteString())

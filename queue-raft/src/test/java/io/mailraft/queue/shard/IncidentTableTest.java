@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.Incident;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
@@ -103,10 +103,10 @@ class IncidentTableTest {
                 ClaimDeliveries.newBuilder().setNode(1).setEpoch(epoch).addDeliveries(ref(1))));
   }
 
-  private void order(OrderKind kind, int seq) {
+  private void operation(OperationKind kind, int seq) {
     apply(
         Record.newBuilder()
-            .setOrder(OrderDeliveries.newBuilder().setKind(kind).addDeliveries(ref(seq))));
+            .setOperation(DeliveryOperation.newBuilder().setKind(kind).addDeliveries(ref(seq))));
   }
 
   private int count() {
@@ -137,7 +137,7 @@ class IncidentTableTest {
     assertThat(held()).containsExactly(2, 3);
     fence(1, false);
     assertThat(held()).containsExactly(1, 2, 3);
-    order(OrderKind.CANCEL, 3);
+    operation(OperationKind.CANCEL, 3);
     assertThat(held()).containsExactly(1, 2);
   }
 
@@ -184,7 +184,7 @@ class IncidentTableTest {
   void i13_a_release_resets_the_count_and_late_reports_do_not_raise_it() {
     crashes(1, 1, 1, 1);
 
-    order(OrderKind.RESUME, 1);
+    operation(OperationKind.RELEASE, 1);
     apply(incident(2, 3));
 
     assertThat(count()).isZero();

@@ -3,10 +3,10 @@ package io.mailraft.queue.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Envelope;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
@@ -66,13 +66,13 @@ class LaneMemoryTest {
     submit(Record.newBuilder().setStoreMessage(message));
   }
 
-  private static Record.Builder order(OrderKind kind, int message, int deliveries) {
-    OrderDeliveries.Builder order = OrderDeliveries.newBuilder().setKind(kind);
+  private static Record.Builder operation(OperationKind kind, int message, int deliveries) {
+    DeliveryOperation.Builder operation = DeliveryOperation.newBuilder().setKind(kind);
     for (int seq = 1; seq <= deliveries; seq++) {
-      order.addDeliveries(
+      operation.addDeliveries(
           DeliveryRef.newBuilder().setId(new MessageId(message, 0).toByteString()).setSeq(seq));
     }
-    return Record.newBuilder().setOrder(order);
+    return Record.newBuilder().setOperation(operation);
   }
 
   @Test
@@ -101,10 +101,10 @@ class LaneMemoryTest {
     store(1, 5000, 1, LATER);
     store(2, 0, 1000, 0);
     assertThatThrownBy(() -> store(3, 1000, 1, 0)).hasCauseInstanceOf(BusyException.class);
-    assertThatThrownBy(() -> submit(order(OrderKind.RETRY, 1, 1)))
+    assertThatThrownBy(() -> submit(operation(OperationKind.RETRY, 1, 1)))
         .hasCauseInstanceOf(BusyException.class);
     store(4, 7, 1, 0);
-    submit(order(OrderKind.CANCEL, 2, 1000));
+    submit(operation(OperationKind.CANCEL, 2, 1000));
     store(3, 1000, 1, 0);
     assertThat(counters.lanes()).hasSize(2);
   }

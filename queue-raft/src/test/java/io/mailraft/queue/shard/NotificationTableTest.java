@@ -5,20 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.CloseNotification;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.NotificationRef;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.ReleaseDeferred;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
@@ -278,9 +278,9 @@ class NotificationTableTest {
           DeliveryRef.newBuilder().setId(store(ENVELOPE, 1).toByteString()).setSeq(1).build();
       apply(
           Record.newBuilder()
-              .setOrder(
-                  OrderDeliveries.newBuilder()
-                      .setKind(OrderKind.CANCEL)
+              .setOperation(
+                  DeliveryOperation.newBuilder()
+                      .setKind(OperationKind.CANCEL)
                       .setNotify(notify)
                       .addDeliveries(ref)));
       assertThat(due()).hasSize(notify ? 1 : 0);
@@ -383,8 +383,8 @@ class NotificationTableTest {
     nowMillis = sendAt;
     apply(
         Record.newBuilder()
-            .setRelease(
-                ReleaseDeferred.newBuilder()
+            .setRequeue(
+                RequeueDue.newBuilder()
                     .addDeliveries(
                         DeliveryRef.newBuilder().setId(scheduled.toByteString()).setSeq(1))));
     nowMillis += Duration.ofHours(3).toMillis() - 1;

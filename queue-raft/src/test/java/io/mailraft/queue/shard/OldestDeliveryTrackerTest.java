@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.FenceNode;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.ReleaseDeferred;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.ReturnClaims;
@@ -283,10 +283,10 @@ class OldestDeliveryTrackerTest {
       ShardInvariants.check(group.view(), stateMachine);
     }
 
-    void order(OrderKind kind) {
+    void operation(OperationKind kind) {
       apply(
           Record.newBuilder()
-              .setOrder(OrderDeliveries.newBuilder().setKind(kind).addDeliveries(REF)));
+              .setOperation(DeliveryOperation.newBuilder().setKind(kind).addDeliveries(REF)));
     }
 
     void reschedule(long sendAtMillis) {
@@ -313,8 +313,7 @@ class OldestDeliveryTrackerTest {
   void a_message_that_is_to_be_sent_later_counts_from_then_through_all_that_happens_to_it() {
     try (Later later = new Later()) {
       assertThat(later.oldest()).isEmpty();
-      later.apply(
-          Record.newBuilder().setRelease(ReleaseDeferred.newBuilder().addDeliveries(Later.REF)));
+      later.apply(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addDeliveries(Later.REF)));
       long since = later.oldest().orElseThrow();
       assertThat(since).isBetween(START - 1024, START);
       later.apply(Record.newBuilder().setFence(FenceNode.newBuilder().setEpoch(5).setLive(true)));
@@ -330,11 +329,11 @@ class OldestDeliveryTrackerTest {
           Record.newBuilder()
               .setReroute(RerouteDeliveries.newBuilder().setZone("y").addDeliveries(Later.REF)));
       assertThat(later.stateMachine.oldestDeliveryTracker().oldest()).hasValue(Map.of("y", since));
-      later.order(OrderKind.HOLD);
+      later.operation(OperationKind.HOLD);
       assertThat(later.stateMachine.oldestDeliveryTracker().oldest()).hasValue(Map.of());
-      later.order(OrderKind.RESUME);
+      later.operation(OperationKind.RELEASE);
       assertThat(later.stateMachine.oldestDeliveryTracker().oldest()).hasValue(Map.of("y", since));
-      later.order(OrderKind.CANCEL);
+      later.operation(OperationKind.CANCEL);
       assertThat(later.stateMachine.oldestDeliveryTracker().oldest()).hasValue(Map.of());
     }
   }
@@ -344,8 +343,7 @@ class OldestDeliveryTrackerTest {
     try (Later later = new Later()) {
       later.reschedule(START + 60_000);
       assertThat(later.oldest()).isEmpty();
-      later.apply(
-          Record.newBuilder().setRelease(ReleaseDeferred.newBuilder().addDeliveries(Later.REF)));
+      later.apply(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addDeliveries(Later.REF)));
       assertThat(later.oldest().orElseThrow()).isBetween(START + 60_000 - 1024, START + 60_000);
       later.reschedule(START);
       assertThat(later.oldest()).isEmpty();
@@ -355,19 +353,19 @@ class OldestDeliveryTrackerTest {
   }
 
   @Test
-  void an_order_to_send_now_what_was_to_be_sent_later_lets_it_count_from_the_order() {
+  void an_operation_to_send_now_what_was_to_be_sent_later_lets_it_count_from_the_operation() {
     try (Later later = new Later()) {
-      later.order(OrderKind.RESUME);
+      later.operation(OperationKind.RELEASE);
       assertThat(later.oldest()).hasValue(0L);
     }
     try (Later later = new Later()) {
-      later.order(OrderKind.HOLD);
+      later.operation(OperationKind.HOLD);
       assertThat(later.oldest()).isEmpty();
-      later.order(OrderKind.RESUME);
+      later.operation(OperationKind.RELEASE);
       assertThat(later.oldest()).hasValue(0L);
     }
     try (Later later = new Later()) {
-      later.order(OrderKind.CANCEL);
+      later.operation(OperationKind.CANCEL);
       assertThat(later.oldest()).isEmpty();
     }
   }

@@ -7,6 +7,7 @@ import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.CloseNotification;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.DelayCheck;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.DropUploads;
 import io.mailraft.api.log.Entry;
@@ -18,16 +19,15 @@ import io.mailraft.api.log.ForgetKeys;
 import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.NotificationRef;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.OverdueDelivery;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.ReleaseDeferred;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.ReturnClaims;
@@ -87,7 +87,7 @@ final class RandomLog {
                       .setEpoch(epoch())
                       .addAllDeliveries(refs()))
               .build();
-      case 13 -> record.setRelease(ReleaseDeferred.newBuilder().addAllDeliveries(refs())).build();
+      case 13 -> record.setRequeue(RequeueDue.newBuilder().addAllDeliveries(refs())).build();
       case 14 ->
           record
               .setFence(
@@ -96,7 +96,7 @@ final class RandomLog {
                       .setEpoch(epoch())
                       .setLive(random.nextInt(4) > 0))
               .build();
-      case 15, 28, 29 -> record.setOrder(order()).build();
+      case 15, 28, 29 -> record.setOperation(operation()).build();
       case 16 ->
           record
               .setReroute(
@@ -162,15 +162,15 @@ final class RandomLog {
     };
   }
 
-  private OrderDeliveries order() {
-    OrderKind kind = OrderKind.forNumber(1 + random.nextInt(7));
-    boolean canWait = kind != OrderKind.RESUME && kind != OrderKind.RETRY;
-    return OrderDeliveries.newBuilder()
+  private DeliveryOperation operation() {
+    OperationKind kind = OperationKind.forNumber(1 + random.nextInt(7));
+    boolean canWait = kind != OperationKind.RELEASE && kind != OperationKind.RETRY;
+    return DeliveryOperation.newBuilder()
         .setKind(kind)
         .setReason("by the operator")
         .setNotify(random.nextBoolean())
-        .setText(kind == OrderKind.BOUNCE ? "554 5.7.1 Not wanted" : "")
-        .setZone(kind == OrderKind.MOVE ? ZONES[random.nextInt(ZONES.length)] : "")
+        .setText(kind == OperationKind.BOUNCE ? "554 5.7.1 Not wanted" : "")
+        .setZone(kind == OperationKind.MOVE ? ZONES[random.nextInt(ZONES.length)] : "")
         .setAfterClaim(canWait && random.nextBoolean())
         .addAllDeliveries(refs())
         .build();

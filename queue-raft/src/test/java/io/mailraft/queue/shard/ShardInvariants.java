@@ -36,19 +36,19 @@ final class ShardInvariants {
     i2_aMessageIsOpenAsLongAsADeliveryOrNotification(view);
     everyKeyHasAnAgeAndEveryAgeAKey(view);
     countersAreExact(view, stateMachine);
-    ordersWaitForClaimsOnly(view, stateMachine);
+    operationsWaitForClaimsOnly(view, stateMachine);
     agesAreThoseOfTheRows(view, stateMachine);
   }
 
-  private static void ordersWaitForClaimsOnly(ReadView view, ShardStateMachine stateMachine) {
-    Set<DeliveryId> ordered = new HashSet<>();
+  private static void operationsWaitForClaimsOnly(ReadView view, ShardStateMachine stateMachine) {
+    Set<DeliveryId> waiting = new HashSet<>();
     view.scan(
         ShardKeys.CLAIM_OPERATION,
         ShardKeys.FIRST,
         ShardKeys.end(),
-        (key, value) -> ordered.add(ShardKeys.lastDelivery(key)));
-    assertThat(stateMachine.orderedClaims().keySet()).isEqualTo(ordered);
-    assertThat(stateMachine.claims().keySet()).as("claims with an order").containsAll(ordered);
+        (key, value) -> waiting.add(ShardKeys.lastDelivery(key)));
+    assertThat(stateMachine.claimsWithOperation().keySet()).isEqualTo(waiting);
+    assertThat(stateMachine.claims().keySet()).as("claims with an operation").containsAll(waiting);
   }
 
   private static void agesAreThoseOfTheRows(ReadView view, ShardStateMachine stateMachine) {

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.api.log.NodeAddresses;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
@@ -235,9 +235,9 @@ class ShardLeaderTest {
       group
           .propose(
               Record.newBuilder()
-                  .setOrder(
-                      OrderDeliveries.newBuilder()
-                          .setKind(OrderKind.CANCEL)
+                  .setOperation(
+                      DeliveryOperation.newBuilder()
+                          .setKind(OperationKind.CANCEL)
                           .addDeliveries(
                               DeliveryRef.newBuilder()
                                   .setId(new MessageId(i, 0).toByteString())

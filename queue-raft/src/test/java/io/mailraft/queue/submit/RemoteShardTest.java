@@ -15,7 +15,7 @@ import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplicaChecksum;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.query.QueueBrowser.State;
@@ -200,19 +200,19 @@ class RemoteShardTest {
 
   @Test
   @Order(4)
-  void i10_orders_through_a_node_without_a_replica_take_effect() throws Exception {
+  void i10_operations_through_a_node_without_a_replica_take_effect() throws Exception {
     MessageId id = submitUnserved(remote, "order", 2);
     await("message", () -> remote.browser().message(id).isPresent());
-    assertThat(remote.orders().order(DeliveryOrders.Action.HOLD, id, 1, "test"))
-        .extracting(DeliveryOrders.Changed::result)
-        .containsExactly(DeliveryOrders.Result.DONE);
+    assertThat(remote.operations().apply(MessageOperations.Action.HOLD, id, 1, "test"))
+        .extracting(MessageOperations.Changed::result)
+        .containsExactly(MessageOperations.Result.DONE);
     awaitSame("held delivery", queue -> queue.history().deliveries(id, 1, 10));
-    // A claim for which an order waits returns to the queue.
+    // A claim for which an operation waits returns to the queue.
     cluster.sink("n3").manner(Manner.HOLD);
     MessageId claimed = submit(local, ZONE_OF_N3, "claim", body(10), 1);
     await("claim of n3", () -> remote.held() == 1);
-    local.orders().order(DeliveryOrders.Action.CANCEL, claimed, 1, "test");
-    local.orders().orderAfterClaim(DeliveryOrders.Action.CANCEL, claimed, 1, "test");
+    local.operations().apply(MessageOperations.Action.CANCEL, claimed, 1, "test");
+    local.operations().applyAfterClaim(MessageOperations.Action.CANCEL, claimed, 1, "test");
     await("returned claim", () -> remote.held() == 0);
     await("cancelled message", () -> remote.browser().message(claimed).isEmpty());
   }

@@ -14,7 +14,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.model.ReplicaChecksum;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -121,13 +121,13 @@ class ThreeNodeQueueTest {
       cluster.startAll();
       Queue any = cluster.queue("n1");
       MessageId id;
-      List<DeliveryOrders.Changed> held;
+      List<MessageOperations.Changed> held;
       do {
         id = submitUnserved(any);
-        held = any.orders().order(DeliveryOrders.Action.HOLD, id, 2, "asking the customer");
+        held = any.operations().apply(MessageOperations.Action.HOLD, id, 2, "asking the customer");
         assertThat(held).as("also on a node that follows the leader").hasSize(1);
         // On a busy machine the delivery may already have expired.
-      } while (held.getFirst().result() != DeliveryOrders.Result.DONE);
+      } while (held.getFirst().result() != MessageOperations.Result.DONE);
       String leader = cluster.leader("shard-0");
       cluster.stop(leader);
       for (String node : cluster.running()) {
@@ -140,7 +140,7 @@ class ThreeNodeQueueTest {
                     .equals(Map.of("unserved", new DeliveryCounts(0, 0, 0, 1))));
       }
       Queue left = cluster.queue(cluster.running().getFirst());
-      left.orders().order(DeliveryOrders.Action.RESUME, id, 2, "confirmed");
+      left.operations().apply(MessageOperations.Action.RESUME, id, 2, "confirmed");
       cluster.start(leader);
       cluster.awaitEmpty();
       agree(left.verifyState(CHECKSUM_TIMEOUT));

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.SigningKey;
@@ -71,9 +71,9 @@ public final class ProvidedKeys {
    *
    * @throws IOException if a key is invalid; the message contains nothing of the key
    */
-  public DkimOrder store(DkimOrder order) throws IOException {
-    DkimOrder.Builder stored = order.toBuilder().clearKeys();
-    for (io.mailraft.api.log.DkimKey key : order.getKeysList()) {
+  public DkimChoice store(DkimChoice choice) throws IOException {
+    DkimChoice.Builder stored = choice.toBuilder().clearKeys();
+    for (io.mailraft.api.log.DkimKey key : choice.getKeysList()) {
       Optional<String> domain = DomainName.of(key.getDomainName());
       Optional<String> selector = DomainName.of(key.getKeySelector());
       if (domain.isEmpty() || selector.isEmpty()) {

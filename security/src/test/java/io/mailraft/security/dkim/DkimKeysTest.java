@@ -3,7 +3,7 @@ package io.mailraft.security.dkim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.api.log.DkimOrder;
+import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.node.PrivateFiles;
@@ -256,16 +256,16 @@ class DkimKeysTest {
   @Test
   void keys_of_the_application_are_stored_once_and_replace_those_of_the_domain() throws Exception {
     DkimKeyPair pair = DkimKeyPair.generate(KeyAlgorithm.RSA);
-    DkimOrder order =
-        DkimOrder.newBuilder()
+    DkimChoice choice =
+        DkimChoice.newBuilder()
             .addKeys(
                 io.mailraft.api.log.DkimKey.newBuilder()
                     .setDomainName("App.example")
                     .setKeySelector("s9")
                     .setPrivateKey(pem(pair)))
             .build();
-    DkimOrder stored = provided.store(order);
-    assertThat(provided.store(order)).isEqualTo(stored);
+    DkimChoice stored = provided.store(choice);
+    assertThat(provided.store(choice)).isEqualTo(stored);
     assertThat(stored.toString()).doesNotContain("PRIVATE");
     assertThat(queue.entries().list(SealedEntries.PROVIDED_DKIM_KEY.namespace(), "", "", 10))
         .hasSize(1);
@@ -273,8 +273,8 @@ class DkimKeysTest {
     assertThat(selection.keys())
         .extracting(SigningKey::toString)
         .containsExactly("s9._domainkey.app.example");
-    DkimOrder invalid =
-        DkimOrder.newBuilder().addKeys(order.getKeys(0).toBuilder().setPrivateKey("x")).build();
+    DkimChoice invalid =
+        DkimChoice.newBuilder().addKeys(choice.getKeys(0).toBuilder().setPrivateKey("x")).build();
     assertThatThrownBy(() -> provided.store(invalid))
         .isInstanceOf(IOException.class)
         .hasMessage("dkim.keys: no private key in PEM format found");

@@ -57,30 +57,31 @@ class OperatorKeyRotationTest {
         secrets.set("secret-" + number, large);
       }
       byte[] token = tokens.create(Duration.ofHours(1)).toByteArray();
-      RotationOrders orders = new RotationOrders(data, queue, key, agreement);
-      assertThatThrownBy(orders::begin)
+      KeyRotations rotations = new KeyRotations(data, queue, key, agreement);
+      assertThatThrownBy(rotations::begin)
           .hasMessageContainingAll(file + " on n1", "as the first line");
       String old = Files.readString(file);
       PrivateFiles.replace(file, NEW_KEY);
-      assertThatThrownBy(orders::begin).hasMessageContaining("lacks the key " + key.fingerprint());
+      assertThatThrownBy(rotations::begin)
+          .hasMessageContaining("lacks the key " + key.fingerprint());
 
       PrivateFiles.replace(file, NEW_KEY + old);
-      String id = orders.begin().getId();
-      assertThat(orders.notice().orElseThrow()).contains("step 1 of 4", "waiting for n1");
+      String id = rotations.begin().getId();
+      assertThat(rotations.notice().orElseThrow()).contains("step 1 of 4", "waiting for n1");
       for (int step = 1; step <= 4; step++) {
-        assertThat(orders.begin().getId()).isEqualTo(id);
+        assertThat(rotations.begin().getId()).isEqualTo(id);
         assertThatThrownBy(() -> tokens.check(token)).hasMessageContaining("are being replaced");
         // New objects for each step, as after a restart.
         new RotationMember("n1", data, queue, key, agreement, renewal).review();
         new RotationLeader("test", queue, key, authority, tokens).review();
       }
-      assertThat(orders.progress().orElseThrow().getComplete()).isTrue();
-      assertThat(orders.notice()).isEmpty();
+      assertThat(rotations.progress().orElseThrow().getComplete()).isTrue();
+      assertThat(rotations.notice()).isEmpty();
       assertThat(file).hasContent(NEW_KEY + old);
       assertThatThrownBy(() -> tokens.check(token))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("unknown");
-      assertThatThrownBy(orders::begin).hasMessageContaining("as the first line");
+      assertThatThrownBy(rotations::begin).hasMessageContaining("as the first line");
 
       PrivateFiles.replace(file, NEW_KEY);
       key.reload();

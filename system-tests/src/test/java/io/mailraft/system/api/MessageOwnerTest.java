@@ -238,7 +238,7 @@ class MessageOwnerTest {
   }
 
   @Test
-  void i12_orders_need_ownership_or_the_right_operate() throws Exception {
+  void i12_operations_need_ownership_or_the_right_operate() throws Exception {
     String message = "/message/" + send("alice") + "/001";
     for (String method : List.of("DELETE", "PUT")) {
       assertThat(call(method, "bob", message).body())

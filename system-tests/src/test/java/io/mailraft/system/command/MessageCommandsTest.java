@@ -55,8 +55,8 @@ class MessageCommandsTest {
     return run.command(arguments);
   }
 
-  /** Runs an order with a reason and without a question. */
-  private static String order(String... arguments) {
+  /** Runs an operation with a reason and without a question. */
+  private static String operation(String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addFirst("message");
     all.addAll(List.of("--reason", "a test", "--author", "ann", "--yes"));
@@ -107,24 +107,24 @@ class MessageCommandsTest {
         .contains("selection: at least one condition is required to cancel mail");
     assertThat(command("message", "cancel", "--domain", "asked.example", "--yes").text())
         .contains("Missing required option: '--reason=TEXT'");
-    assertThat(order("cancel", "--domain", "asked.example")).contains("4 deliveries changed");
-    assertThat(command("message", "orders").text()).containsPattern("cancel +done +4 +4 +ann");
+    assertThat(operation("cancel", "--domain", "asked.example")).contains("4 deliveries changed");
+    assertThat(command("message", "operations").text()).containsPattern("cancel +done +4 +4 +ann");
   }
 
   @Test
   void deferred_mail_is_retried_moved_and_bounced() throws Exception {
     defer("retried.example", 5);
     stuck.script(SinkScript.OBEDIENT);
-    assertThat(order("retry", "--domain", "retried.example")).contains("5 deliveries changed");
+    assertThat(operation("retry", "--domain", "retried.example")).contains("5 deliveries changed");
     Await.until(ClusterRun.TIMEOUT, "arrival", () -> stuck.arrived("retried.example") == 5);
 
     defer("moved.example", 5);
-    assertThat(order("move", "--domain", "moved.example", "--to", "default"))
+    assertThat(operation("move", "--domain", "moved.example", "--to", "default"))
         .contains("5 deliveries changed");
     Await.until(ClusterRun.TIMEOUT, "arrival", () -> run.arrived("moved.example") == 5);
 
     String id = defer("bounced.example", 2);
-    assertThat(order("bounce", id, "--text", "This domain has closed."))
+    assertThat(operation("bounce", id, "--text", "This domain has closed."))
         .contains("2 deliveries changed");
     assertThat(command("message", "show", id).text())
         .containsPattern("r1@bounced\\.example +stuck +bounced +1 +554 5\\.7\\.1 This domain")

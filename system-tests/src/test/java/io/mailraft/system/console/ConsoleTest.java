@@ -40,7 +40,7 @@ class ConsoleTest {
           "",
           "queue",
           "deliveries?domain=refused.example",
-          "orders",
+          "operations",
           "messages?q=exe",
           "sites",
           "zones",

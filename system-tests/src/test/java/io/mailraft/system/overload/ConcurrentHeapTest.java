@@ -145,7 +145,7 @@ class ConcurrentHeapTest {
                 IntStream.range(0, 2_000)
                     .mapToObj(i -> "\"%060d@%s\"".formatted(i, domain))
                     .toList());
-    try (ClusterRun run = start("concurrent-orders", SinkScript.OBEDIENT);
+    try (ClusterRun run = start("concurrent-operations", SinkScript.OBEDIENT);
         HttpCalls calls = new HttpCalls(run.cluster.node("n1"))) {
       NodeProcess node = run.cluster.node("n1");
       Answer stored = calls.post("/v1/messages", HttpCalls.JSON, message.getBytes(ISO_8859_1));

@@ -137,7 +137,7 @@ class SlowReadersTest {
         List.of(
             "{\"run\":true,\"reason\":" + text + "}",
             "{\"run\":true,\"selection\":{\"tags\":[" + text + "]}}")) {
-      postWhenFree("/v1/admin/orders", body);
+      postWhenFree("/v1/admin/operations", body);
     }
     assertThat(postWhenFree("/v1/admin/deliveries", "{\"cursor\":" + text + "}"))
         .hasSizeLessThan(100_000);

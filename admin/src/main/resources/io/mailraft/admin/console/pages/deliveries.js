@@ -1,7 +1,7 @@
-// Deliveries that match the filters in the address, and orders on all of them.
+// Deliveries that match the filters in the address, and operations on all of them.
 import { useEffect, useState } from "preact/hooks";
 import { paths, post } from "../api.js";
-import { OrderButtons } from "../orders.js";
+import { OperationButtons } from "../operations.js";
 import { link } from "../router.js";
 import { FilterBar, selectionOf } from "../selection.js";
 import { Age, Empty, Problem, State, Table, Text, Time, html, words } from "../ui.js";
@@ -35,7 +35,7 @@ export function Deliveries({ route }) {
     <h1>Queue</h1>
     <${QueueTabs} page="deliveries" />
     <${FilterBar} query=${route.query} />
-    <${OrderButtons} selection=${selection} onDone=${reload} />
+    <${OperationButtons} selection=${selection} onDone=${reload} />
     <${Problem} error=${error} />
     ${deliveries.length > 0 && html`<${DeliveryTable} deliveries=${deliveries} />`}
     ${deliveries.length === 0 && !error && (loading || next ? "" : html`<${Empty}>No delivery matches.<//>`)}

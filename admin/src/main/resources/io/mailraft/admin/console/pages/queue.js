@@ -18,7 +18,7 @@ export const QueueTabs = ({ page }) => html`
     items=${[
       ["Ages", link(["queue"]), page === "queue"],
       ["Deliveries", link(["deliveries"]), page === "deliveries"],
-      ["Orders", link(["orders"]), page === "orders"],
+      ["Operations", link(["operations"]), page === "operations"],
     ]}
   />
 `;

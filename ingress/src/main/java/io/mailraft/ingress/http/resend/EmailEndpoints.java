@@ -18,7 +18,7 @@ import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery.State;
 import java.io.IOException;
@@ -163,21 +163,21 @@ final class EmailEndpoints {
       throw QueueAccess.notFound(id.toString());
     }
     String client = ApiClient.of(exchange, context.trusted()).describe();
-    Set<DeliveryOrders.Result> results = EnumSet.noneOf(DeliveryOrders.Result.class);
+    Set<MessageOperations.Result> results = EnumSet.noneOf(MessageOperations.Result.class);
     Turn turn = new Turn();
     access
-        .orders(exchange)
-        .order(
-            DeliveryOrders.Action.CANCEL,
+        .operations(exchange)
+        .apply(
+            MessageOperations.Action.CANCEL,
             id,
             0,
             "cancelled by " + client,
             row -> {
-              // An order that changes nothing never waits for the log.
+              // An operation that changes nothing never waits for the log.
               turn.spend(row.row().delivery().getSerializedSize());
               results.add(row.result());
             });
-    if (!results.contains(DeliveryOrders.Result.DONE)) {
+    if (!results.contains(MessageOperations.Result.DONE)) {
       throw new ApiException(
           HttpStatus.CONFLICT,
           "Ended",

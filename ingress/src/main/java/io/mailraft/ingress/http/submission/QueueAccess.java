@@ -9,7 +9,7 @@ import io.mailraft.mail.InputException;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -188,8 +188,8 @@ public final class QueueAccess {
   }
 
   /** Returns the actions on deliveries that the client may change. */
-  public DeliveryOrders orders(HttpCall exchange) throws ApiException {
-    return queue.orders(filter(exchange, AccessRight.OPERATE));
+  public MessageOperations operations(HttpCall exchange) throws ApiException {
+    return queue.operations(filter(exchange, AccessRight.OPERATE));
   }
 
   /**

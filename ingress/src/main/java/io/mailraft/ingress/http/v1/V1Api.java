@@ -15,7 +15,7 @@ public final class V1Api {
   private final SubmissionEndpoints shared;
   private final MessagesEndpoint messages;
   private final BatchEndpoint batch;
-  private final MessageOrderEndpoints orders;
+  private final MessageOperationEndpoints operations;
   private final SuppressionEndpoints suppressions;
 
   /**
@@ -35,7 +35,8 @@ public final class V1Api {
             BatchEndpoint.V1,
             Runtime.getRuntime().maxMemory() / 4);
     this.suppressions = new SuppressionEndpoints(shared.context(), shared.spools(), suppressions);
-    this.orders = new MessageOrderEndpoints(shared.context(), shared.spools(), shared.access());
+    this.operations =
+        new MessageOperationEndpoints(shared.context(), shared.spools(), shared.access());
   }
 
   /**
@@ -53,13 +54,13 @@ public final class V1Api {
         .build(service(AccessRight.SEND, batch))
         .route()
         .delete("/v1/messages/{id}")
-        .build(service(AccessRight.OPERATE, orders::cancel))
+        .build(service(AccessRight.OPERATE, operations::cancel))
         .route()
         .patch("/v1/messages/{id}")
-        .build(service(AccessRight.OPERATE, orders::reschedule))
+        .build(service(AccessRight.OPERATE, operations::reschedule))
         .route()
         .post("/v1/messages/{id}/retry")
-        .build(service(AccessRight.OPERATE, orders::retry))
+        .build(service(AccessRight.OPERATE, operations::retry))
         .route()
         .get("/v1/suppressions")
         .build(service(AccessRight.READ, suppressions::list))

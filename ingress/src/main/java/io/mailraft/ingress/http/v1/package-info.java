@@ -5,7 +5,7 @@
  *
  * {@link io.mailraft.ingress.http.v1.V1Api} registers the calls. {@code MessagesEndpoint} accepts
  * one message, {@code BatchEndpoint} many. Both submit with {@code MessageSubmitter}. {@code
- * MessageOrderEndpoints} cancels, reschedules and retries accepted messages. {@link
+ * MessageOperationEndpoints} cancels, reschedules and retries accepted messages. {@link
  * io.mailraft.ingress.http.v1.ProblemDetails} is the format of all errors. {@code
  * docs/send/send-api.md} has an example of each call, {@code openapi.json} the schemas.
  *

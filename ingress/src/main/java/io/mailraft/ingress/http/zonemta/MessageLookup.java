@@ -27,7 +27,7 @@ final class MessageLookup {
    *
    * @throws ApiException if there is no such message, or the client may not change it
    */
-  static OpenMessage findForOrder(HttpCall exchange, QueueAccess access) throws ApiException {
+  static OpenMessage findForOperation(HttpCall exchange, QueueAccess access) throws ApiException {
     return find(exchange, access.operable(exchange, id(exchange)));
   }
 

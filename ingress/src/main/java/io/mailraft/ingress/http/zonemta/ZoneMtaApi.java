@@ -21,7 +21,7 @@ public final class ZoneMtaApi {
   private final QueuedEndpoint queued;
   private final MessageEndpoint message;
   private final FetchEndpoint fetch;
-  private final OrderEndpoints orders;
+  private final DeliveryOperationEndpoints operations;
   private final SuppressionListEndpoints suppressions;
 
   /**
@@ -41,7 +41,7 @@ public final class ZoneMtaApi {
     this.message = new MessageEndpoint(access, context.heap());
     this.fetch = new FetchEndpoint(access);
     this.suppressions = new SuppressionListEndpoints(context, shared.spools(), suppressions);
-    this.orders = new OrderEndpoints(access, context.trusted());
+    this.operations = new DeliveryOperationEndpoints(access, context.trusted());
   }
 
   /** Registers the calls with a server. */
@@ -76,10 +76,10 @@ public final class ZoneMtaApi {
         .build(service(AccessRight.READ, fetch))
         .route()
         .delete("/message/{id}/{seq}")
-        .build(service(AccessRight.OPERATE, orders::cancel))
+        .build(service(AccessRight.OPERATE, operations::cancel))
         .route()
         .put("/message/{id}/{seq}")
-        .build(service(AccessRight.OPERATE, orders::sendNow))
+        .build(service(AccessRight.OPERATE, operations::sendNow))
         .route()
         .get("/suppressionlist")
         .build(service(AccessRight.READ, suppressions::list))

@@ -11,7 +11,7 @@
  * io.mailraft.ingress.http.zonemta.QueuedEndpoint}, {@link
  * io.mailraft.ingress.http.zonemta.MessageEndpoint} and {@link
  * io.mailraft.ingress.http.zonemta.FetchEndpoint} show the queue; {@link
- * io.mailraft.ingress.http.zonemta.OrderEndpoints} cancel or retry deliveries.
+ * io.mailraft.ingress.http.zonemta.DeliveryOperationEndpoints} cancel or retry deliveries.
  *
  * <h2>Invariants</h2>
  *

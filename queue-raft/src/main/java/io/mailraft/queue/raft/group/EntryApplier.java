@@ -103,7 +103,7 @@ public final class EntryApplier {
    */
   static int deliveries(Record record) {
     return record.getStoreMessage().getRecipientsCount()
-        + record.getOrder().getDeliveriesCount()
+        + record.getOperation().getDeliveriesCount()
         + record.getReschedule().getDeliveriesCount();
   }
 

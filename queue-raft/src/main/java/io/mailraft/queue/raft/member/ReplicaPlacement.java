@@ -129,7 +129,7 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
     return new ReplicaPlacement(replicas, next);
   }
 
-  /** Returns the nodes that will belong to the cluster when all ordered changes are complete. */
+  /** Returns the nodes that will belong to the cluster when all requested changes are complete. */
   private static List<String> lasting(Collection<Member> members) {
     Set<String> replaced = new TreeSet<>();
     members.stream()

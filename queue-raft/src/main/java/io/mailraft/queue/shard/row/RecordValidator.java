@@ -5,10 +5,10 @@ import com.google.protobuf.Message;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.IdempotencyKey;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Record;
@@ -26,14 +26,15 @@ import java.util.Set;
  * so a record that cannot be applied would stop all replicas.
  */
 public final class RecordValidator {
-  /** Maximum number of deliveries in one order. */
-  private static final int ORDERED_MAX = 10_000;
+  /** Maximum number of deliveries in one operation. */
+  private static final int DELIVERIES_MAX = 10_000;
 
   private static final int REASON_MAX = StoredTexts.TEXT_CHARS_MAX;
 
-  /** Orders that have an effect on a delivery whose claim has just ended. */
-  private static final Set<OrderKind> AFTER_CLAIM =
-      EnumSet.of(OrderKind.HOLD, OrderKind.CANCEL, OrderKind.BOUNCE, OrderKind.MOVE);
+  /** Operations that have an effect on a delivery whose claim has just ended. */
+  private static final Set<OperationKind> AFTER_CLAIM =
+      EnumSet.of(
+          OperationKind.HOLD, OperationKind.CANCEL, OperationKind.BOUNCE, OperationKind.MOVE);
 
   private RecordValidator() {}
 
@@ -50,7 +51,7 @@ public final class RecordValidator {
       case OUTCOMES -> record.getOutcomes().getOutcomesList().forEach(RecordValidator::outcome);
       case CLUSTER_EVENT -> clusterEvent(record.getClusterEvent());
       case REPORT -> report(record.getReport());
-      case ORDER -> order(record.getOrder());
+      case OPERATION -> operation(record.getOperation());
       case CLOSE_NOTIFICATION -> id(record.getCloseNotification().getNotification().getId());
       case RESCHEDULE -> {
         RescheduleDeliveries change = record.getReschedule();
@@ -58,11 +59,11 @@ public final class RecordValidator {
           throw new IllegalArgumentException(
               "negative time of an attempt: " + change.getSendAtMillis() + " ms");
         }
-        ordered(change.getDeliveriesList(), change.getReason());
+        deliveries(change.getDeliveriesList(), change.getReason());
       }
       case CLAIM,
           RETURN_CLAIMS,
-          RELEASE,
+          REQUEUE,
           FENCE,
           FORGET_KEYS,
           REROUTE,
@@ -141,25 +142,26 @@ public final class RecordValidator {
     }
   }
 
-  private static void order(OrderDeliveries order) {
-    if (order.getKind() == OrderKind.ORDER_KIND_UNSPECIFIED
-        || order.getKind() == OrderKind.UNRECOGNIZED) {
-      throw new IllegalArgumentException("unknown kind of order: " + order.getKindValue());
+  private static void operation(DeliveryOperation operation) {
+    if (operation.getKind() == OperationKind.OPERATION_KIND_UNSPECIFIED
+        || operation.getKind() == OperationKind.UNRECOGNIZED) {
+      throw new IllegalArgumentException("unknown kind of operation: " + operation.getKindValue());
     }
-    if (order.getText().length() > REASON_MAX) {
-      throw new IllegalArgumentException("text of an order is too long");
+    if (operation.getText().length() > REASON_MAX) {
+      throw new IllegalArgumentException("text of an operation is too long");
     }
-    boolean needsZone = order.getKind() == OrderKind.MOVE;
-    if (order.getZone().isEmpty() == needsZone
-        || order.getZone().length() > REASON_MAX
-        || order.getZone().indexOf('\0') >= 0) {
-      throw new IllegalArgumentException("invalid zone of an order: '" + order.getZone() + "'");
-    }
-    if (order.getAfterClaim() && !AFTER_CLAIM.contains(order.getKind())) {
+    boolean needsZone = operation.getKind() == OperationKind.MOVE;
+    if (operation.getZone().isEmpty() == needsZone
+        || operation.getZone().length() > REASON_MAX
+        || operation.getZone().indexOf('\0') >= 0) {
       throw new IllegalArgumentException(
-          "an order to " + order.getKind() + " cannot wait for the end of a claim");
+          "invalid zone of an operation: '" + operation.getZone() + "'");
     }
-    ordered(order.getDeliveriesList(), order.getReason());
+    if (operation.getAfterClaim() && !AFTER_CLAIM.contains(operation.getKind())) {
+      throw new IllegalArgumentException(
+          "an operation to " + operation.getKind() + " cannot wait for the end of a claim");
+    }
+    deliveries(operation.getDeliveriesList(), operation.getReason());
   }
 
   private static void clusterEvent(AddClusterEvent event) {
@@ -184,19 +186,26 @@ public final class RecordValidator {
     }
   }
 
-  private static void ordered(List<DeliveryRef> deliveries, String reason) {
-    if (deliveries.size() > ORDERED_MAX) {
+  private static void deliveries(List<DeliveryRef> deliveries, String reason) {
+    if (deliveries.size() > DELIVERIES_MAX) {
       throw new IllegalArgumentException(
-          "order for " + deliveries.size() + " deliveries exceeds the limit of " + ORDERED_MAX);
+          "operation for "
+              + deliveries.size()
+              + " deliveries exceeds the limit of "
+              + DELIVERIES_MAX);
     }
     if (reason.length() > REASON_MAX) {
       throw new IllegalArgumentException(
-          "reason of an order has " + reason.length() + " characters; the limit is " + REASON_MAX);
+          "reason of an operation has "
+              + reason.length()
+              + " characters; the limit is "
+              + REASON_MAX);
     }
     for (DeliveryRef ref : deliveries) {
       id(ref.getId());
       if (ref.getSeq() < 1) {
-        throw new IllegalArgumentException("invalid delivery number in an order: " + ref.getSeq());
+        throw new IllegalArgumentException(
+            "invalid delivery number in an operation: " + ref.getSeq());
       }
     }
   }

@@ -43,7 +43,7 @@ import java.util.List;
  * delay-check  millis, id               -                  later checks of messages for delays
  * deadline  millis, id                  -                  messages with a time at which their open
  *                                                          deliveries expire
- * claim-operation  id, seq              OrderDeliveries    operations that apply when a claim ends
+ * claim-operation  id, seq              DeliveryOperation    operations that apply when a claim ends
  * poison    id, seq                     -                  deliveries that are held as poison
  * counter   zone 0 domain               StoredCounter      open deliveries by state
  * fence     node number                 StoredFence        lease epochs

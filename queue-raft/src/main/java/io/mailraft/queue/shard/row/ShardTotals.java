@@ -19,10 +19,10 @@ public interface ShardTotals {
   Optional<Map<String, Long>> oldest();
 
   /**
-   * Returns the claims of a node for which an order waits. The node should return them unless an
-   * attempt has begun.
+   * Returns the claims of a node for which an operation waits. The node should return them unless
+   * an attempt has begun.
    *
    * @param node number of the node
    */
-  Set<DeliveryId> orderedClaims(int node);
+  Set<DeliveryId> claimsWithOperation(int node);
 }

@@ -15,7 +15,7 @@ public final class StoredTexts {
   /** Limit of the encoded envelope of a message, and of each of its recipients. */
   public static final int ENVELOPE_BYTES_MAX = 16 << 10;
 
-  /** Limit of each text of an order, a report or an event of the cluster. */
+  /** Limit of each text of an operation, a report or an event of the cluster. */
   public static final int TEXT_CHARS_MAX = 1_000;
 
   /** Limit of each text of an outcome: a reply of 1,000 characters, and its explanation. */

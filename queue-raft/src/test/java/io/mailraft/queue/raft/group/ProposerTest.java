@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.DropUploads;
-import io.mailraft.api.log.OrderDeliveries;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RescheduleDeliveries;
@@ -152,8 +152,10 @@ class ProposerTest {
   @Test
   void i13_small_records_for_many_deliveries_do_not_share_an_entry() throws InterruptedException {
     List<DeliveryRef> page = Collections.nCopies(1_000, DeliveryRef.getDefaultInstance());
-    Record order =
-        Record.newBuilder().setOrder(OrderDeliveries.newBuilder().addAllDeliveries(page)).build();
+    Record operation =
+        Record.newBuilder()
+            .setOperation(DeliveryOperation.newBuilder().addAllDeliveries(page))
+            .build();
     Record change =
         Record.newBuilder()
             .setReschedule(RescheduleDeliveries.newBuilder().addAllDeliveries(page))
@@ -161,7 +163,7 @@ class ProposerTest {
     var _ = proposer.propose(message("a"));
     Log.Submitted first = log.next();
     for (int i = 0; i < 4; i++) {
-      var _ = proposer.propose(order);
+      var _ = proposer.propose(operation);
       var _ = proposer.propose(change);
     }
 

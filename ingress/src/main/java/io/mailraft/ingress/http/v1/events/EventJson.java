@@ -90,9 +90,9 @@ public final class EventJson {
     if (what.getNumber() == 0) {
       text(json, "host", what.getHost());
       text(json, "category", ReplyCategories.name(what.getCategory()));
-      boolean byOperator = !what.getOrder().isEmpty();
+      boolean byOperator = !what.getOperation().isEmpty();
       text(json, "reply", byOperator ? what.getReply() : "");
-      text(json, "reason", byOperator ? what.getOrder() : what.getReply());
+      text(json, "reason", byOperator ? what.getOperation() : what.getReply());
     } else {
       json.writeNumberField("attempt", what.getNumber());
       text(json, "node", node(what.getNode()));

@@ -1,8 +1,8 @@
 package io.mailraft.queue.selection;
 
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.log.DeliveryOperation;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.query.MessageQuery.State;
@@ -11,22 +11,22 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** What an order does with the deliveries of its selection. */
-enum OrderAction {
-  CANCEL(OrderKind.CANCEL, "cancelled"),
-  HOLD(OrderKind.HOLD, "held"),
-  RELEASE(OrderKind.RESUME, "released"),
-  RETRY(OrderKind.RETRY, "retried"),
-  MOVE(OrderKind.MOVE, "moved"),
-  BOUNCE(OrderKind.BOUNCE, "bounced");
+/** What an operation does with the deliveries of its selection. */
+enum OperationAction {
+  CANCEL(OperationKind.CANCEL, "cancelled"),
+  HOLD(OperationKind.HOLD, "held"),
+  RELEASE(OperationKind.RELEASE, "released"),
+  RETRY(OperationKind.RETRY, "retried"),
+  MOVE(OperationKind.MOVE, "moved"),
+  BOUNCE(OperationKind.BOUNCE, "bounced");
 
   /** Reply that the sender of bounced mail gets, before the text of the operator (RFC 3463). */
   private static final String REFUSED = "554 5.7.1 ";
 
-  private final OrderKind kind;
+  private final OperationKind kind;
   private final String pastTense;
 
-  OrderAction(OrderKind kind, String pastTense) {
+  OperationAction(OperationKind kind, String pastTense) {
     this.kind = kind;
     this.pastTense = pastTense;
   }
@@ -36,7 +36,7 @@ enum OrderAction {
    *
    * @throws IllegalArgumentException if there is none
    */
-  static OrderAction of(String name) {
+  static OperationAction of(String name) {
     return Arrays.stream(values())
         .filter(action -> action.text().equals(name))
         .findFirst()
@@ -47,7 +47,7 @@ enum OrderAction {
                         + name
                         + "'; expected "
                         + Arrays.stream(values())
-                            .map(OrderAction::text)
+                            .map(OperationAction::text)
                             .collect(Collectors.joining(", "))));
   }
 
@@ -61,11 +61,11 @@ enum OrderAction {
   }
 
   /**
-   * Returns whether the order would change a delivery.
+   * Returns whether the operation would change a delivery.
    *
-   * @param runMillis time at which the order began to run; 0: it has not
+   * @param runMillis time at which the operation began to run; 0: it has not
    */
-  boolean changes(Row row, CreateOrderRequest request, long runMillis) {
+  boolean changes(Row row, CreateOperationRequest request, long runMillis) {
     StoredDelivery delivery = row.delivery();
     State state = DeliverySelection.state(row);
     return switch (this) {
@@ -83,7 +83,7 @@ enum OrderAction {
   }
 
   /** Returns whether a delivery that was claimed has changed as ordered. */
-  boolean hasChanged(StoredDelivery delivery, CreateOrderRequest request) {
+  boolean hasChanged(StoredDelivery delivery, CreateOperationRequest request) {
     return switch (this) {
       case CANCEL -> delivery.getState() == DeliveryState.END_CANCELLED;
       case BOUNCE ->
@@ -95,13 +95,13 @@ enum OrderAction {
     };
   }
 
-  private static String reply(CreateOrderRequest request) {
+  private static String reply(CreateOperationRequest request) {
     return REFUSED + request.getText();
   }
 
-  /** Returns the log record of the order, without deliveries. */
-  OrderDeliveries.Builder record(CreateOrderRequest request) {
-    return OrderDeliveries.newBuilder()
+  /** Returns the log record of the operation, without deliveries. */
+  DeliveryOperation.Builder record(CreateOperationRequest request) {
+    return DeliveryOperation.newBuilder()
         .setKind(kind)
         .setReason("%s by %s: %s".formatted(pastTense, request.getAuthor(), request.getReason()))
         .setNotify(this == CANCEL && request.getNotify())

@@ -1,13 +1,13 @@
 package io.mailraft.queue.selection;
 
-import io.mailraft.api.orders.StoredOrder;
+import io.mailraft.api.operations.StoredOperation;
 import java.util.Locale;
 
-/** State of an order on a selection. */
-enum OrderState {
+/** State of an operation on a selection. */
+enum OperationState {
   /** Its deliveries are being counted. */
   COUNTING,
-  /** Its deliveries are counted; the order waits for an operator. */
+  /** Its deliveries are counted; the operation waits for an operator. */
   READY,
   RUNNING,
   DONE,
@@ -15,8 +15,8 @@ enum OrderState {
   STOPPED,
   FAILED;
 
-  static OrderState of(StoredOrder order) {
-    return valueOf(order.getOrder().getState().toUpperCase(Locale.ROOT));
+  static OperationState of(StoredOperation operation) {
+    return valueOf(operation.getOperation().getState().toUpperCase(Locale.ROOT));
   }
 
   /** Returns the name in the admin API. */

@@ -21,9 +21,9 @@ import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.AutomaticActions;
-import io.mailraft.queue.operation.DeliveryOrders;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.operation.Suspensions;
-import io.mailraft.queue.selection.QueueOrders;
+import io.mailraft.queue.selection.SelectionOperations;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * Calls of the admin API that suspend and resume delivery, and that hold, release, retry and cancel
  * deliveries. Errors are gRPC statuses.
  */
-final class OrderRpcs {
-  private static final Logger LOG = LoggerFactory.getLogger(OrderRpcs.class);
+final class OperationRpcs {
+  private static final Logger LOG = LoggerFactory.getLogger(OperationRpcs.class);
   private static final int AUTHOR_CHARS_MAX = 200;
   private static final int REASON_CHARS_MAX = 700;
   private static final int LISTED_MAX = 1000;
@@ -49,22 +49,22 @@ final class OrderRpcs {
   private final Suspensions suspensions;
   private final AutomaticActions actions;
   private final SuspensionTargets targets;
-  private final DeliveryOrders orders;
-  private final QueueOrders selectionOrders;
+  private final MessageOperations operations;
+  private final SelectionOperations selectionOperations;
   private final InstantSource clock;
 
-  OrderRpcs(
+  OperationRpcs(
       Suspensions suspensions,
       AutomaticActions actions,
       SuspensionTargets targets,
-      DeliveryOrders orders,
-      QueueOrders selectionOrders,
+      MessageOperations operations,
+      SelectionOperations selectionOperations,
       InstantSource clock) {
     this.suspensions = suspensions;
     this.actions = actions;
     this.targets = targets;
-    this.orders = orders;
-    this.selectionOrders = selectionOrders;
+    this.operations = operations;
+    this.selectionOperations = selectionOperations;
     this.clock = clock;
   }
 
@@ -149,7 +149,7 @@ final class OrderRpcs {
     }
     List<ReceiverAction> ended = endActions(target, request);
     if (changed || !ended.isEmpty()) {
-      selectionOrders.retryResumed(target, request.getAuthor(), request.getReason());
+      selectionOperations.retryResumed(target, request.getAuthor(), request.getReason());
     }
     OrderZoneResponse.Builder answer =
         OrderZoneResponse.newBuilder().setChanged(changed || !ended.isEmpty());
@@ -205,11 +205,11 @@ final class OrderRpcs {
   OrderMessageResponse message(OrderMessageRequest request) throws QueueException {
     check(request.getAuthor(), request.getReason());
     MessageId id = MessageId.parse(request.getId());
-    DeliveryOrders.Action action = action(request.getOrder());
+    MessageOperations.Action action = action(request.getOrder());
     String description =
         "%s by %s: %s".formatted(pastTense(action), request.getAuthor(), request.getReason());
     OrderMessageResponse.Builder answer = OrderMessageResponse.newBuilder().setId(id.toString());
-    orders.order(action, id, request.getSeq(), description, changed -> add(answer, changed));
+    operations.apply(action, id, request.getSeq(), description, changed -> add(answer, changed));
     if (answer.getDeliveriesCount() == 0) {
       throw error(
           Status.NOT_FOUND,
@@ -226,7 +226,7 @@ final class OrderRpcs {
     return answer.build();
   }
 
-  private static void add(OrderMessageResponse.Builder answer, DeliveryOrders.Changed changed) {
+  private static void add(OrderMessageResponse.Builder answer, MessageOperations.Changed changed) {
     count(answer, changed.result());
     if (answer.getDeliveriesCount() < LISTED_MAX) {
       answer.addDeliveries(
@@ -238,13 +238,13 @@ final class OrderRpcs {
     }
   }
 
-  private static DeliveryOrders.Action action(MessageOrder order) {
+  private static MessageOperations.Action action(MessageOrder order) {
     return switch (order) {
-      case MESSAGE_HOLD -> DeliveryOrders.Action.HOLD;
-      case MESSAGE_RESUME -> DeliveryOrders.Action.RESUME;
-      case MESSAGE_CANCEL -> DeliveryOrders.Action.CANCEL;
-      case MESSAGE_CANCEL_AND_NOTIFY -> DeliveryOrders.Action.CANCEL_AND_NOTIFY;
-      case MESSAGE_SEND_NOW -> DeliveryOrders.Action.SEND_NOW;
+      case MESSAGE_HOLD -> MessageOperations.Action.HOLD;
+      case MESSAGE_RESUME -> MessageOperations.Action.RESUME;
+      case MESSAGE_CANCEL -> MessageOperations.Action.CANCEL;
+      case MESSAGE_CANCEL_AND_NOTIFY -> MessageOperations.Action.CANCEL_AND_NOTIFY;
+      case MESSAGE_SEND_NOW -> MessageOperations.Action.SEND_NOW;
       case MESSAGE_ORDER_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException(
               "order: must be MESSAGE_HOLD, MESSAGE_RESUME, MESSAGE_CANCEL, MESSAGE_SEND_NOW or"
@@ -252,7 +252,7 @@ final class OrderRpcs {
     };
   }
 
-  private static String pastTense(DeliveryOrders.Action action) {
+  private static String pastTense(MessageOperations.Action action) {
     return switch (action) {
       case HOLD -> "held";
       case RESUME -> "resumed";
@@ -261,7 +261,7 @@ final class OrderRpcs {
     };
   }
 
-  private static void count(OrderMessageResponse.Builder answer, DeliveryOrders.Result result) {
+  private static void count(OrderMessageResponse.Builder answer, MessageOperations.Result result) {
     switch (result) {
       case DONE -> answer.setObeyed(answer.getObeyed() + 1);
       case CLAIMED -> answer.setClaimed(answer.getClaimed() + 1);
@@ -270,8 +270,10 @@ final class OrderRpcs {
     }
   }
 
-  private static String result(DeliveryOrders.Result result) {
-    return result == DeliveryOrders.Result.DONE ? "obeyed" : result.name().toLowerCase(Locale.ROOT);
+  private static String result(MessageOperations.Result result) {
+    return result == MessageOperations.Result.DONE
+        ? "obeyed"
+        : result.name().toLowerCase(Locale.ROOT);
   }
 
   /** Checks the author and the reason of an order. */

@@ -19,9 +19,9 @@ import io.mailraft.mail.spool.Turn;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.DeliveryOrders.Action;
-import io.mailraft.queue.operation.DeliveryOrders.Changed;
-import io.mailraft.queue.operation.DeliveryOrders.Result;
+import io.mailraft.queue.operation.MessageOperations.Action;
+import io.mailraft.queue.operation.MessageOperations.Changed;
+import io.mailraft.queue.operation.MessageOperations.Result;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.shard.ShardReader;
 import java.io.IOException;
@@ -38,14 +38,14 @@ import java.util.Set;
  * <p>An attempt that has started is always completed, because the remote host may already have the
  * message. A call that changes no delivery gets 409 with the reason.
  */
-public final class MessageOrderEndpoints {
+public final class MessageOperationEndpoints {
   private static final int BODY_BYTES_MAX = 4 << 10;
 
   private final HttpSubmissionContext context;
   private final Spool spools;
   private final QueueAccess access;
 
-  MessageOrderEndpoints(HttpSubmissionContext context, Spool spools, QueueAccess access) {
+  MessageOperationEndpoints(HttpSubmissionContext context, Spool spools, QueueAccess access) {
     this.context = context;
     this.spools = spools;
     this.access = access;
@@ -56,8 +56,8 @@ public final class MessageOrderEndpoints {
     MessageId id = find(exchange);
     Tally tally = new Tally(EnumSet.of(Result.DONE));
     access
-        .orders(exchange)
-        .order(Action.CANCEL, id, 0, "cancelled by " + client(exchange), tally::add);
+        .operations(exchange)
+        .apply(Action.CANCEL, id, 0, "cancelled by " + client(exchange), tally::add);
     respond(exchange, id, tally, "cancelled", Optional.empty());
   }
 
@@ -68,7 +68,7 @@ public final class MessageOrderEndpoints {
     Instant sendAt = sendAt(exchange);
     Tally tally = new Tally(EnumSet.of(Result.DONE));
     access
-        .orders(exchange)
+        .operations(exchange)
         .reschedule(id, sendAt, "rescheduled by " + client(exchange), tally::add);
     respond(exchange, id, tally, "rescheduled", Optional.of(sendAt));
   }
@@ -82,12 +82,14 @@ public final class MessageOrderEndpoints {
     // A delivery that is being sent already needs no change.
     Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
     access
-        .orders(exchange)
-        .order(Action.SEND_NOW, id, 0, "sent now by " + client(exchange), tally::add);
+        .operations(exchange)
+        .apply(Action.SEND_NOW, id, 0, "sent now by " + client(exchange), tally::add);
     respond(exchange, id, tally, "retried", Optional.empty());
   }
 
-  /** Summary of the results of an order. The results themselves can be too many for the heap. */
+  /**
+   * Summary of the results of an operation. The results themselves can be too many for the heap.
+   */
   private static final class Tally {
     private final Set<Result> successful;
     private final Turn turn = new Turn();
@@ -105,7 +107,7 @@ public final class MessageOrderEndpoints {
     }
 
     void add(Changed delivery) {
-      // An order that changes nothing never waits for the log.
+      // An operation that changes nothing never waits for the log.
       turn.spend(delivery.row().delivery().getSerializedSize());
       if (successful.contains(delivery.result())) {
         changed++;
@@ -178,7 +180,7 @@ public final class MessageOrderEndpoints {
     int next = 1;
     while (next > 0) {
       List<ListedDelivery> page = browser.deliveries(id, next, QueueBrowser.PAGE_MAX);
-      if (page.stream().anyMatch(MessageOrderEndpoints::isHeld)) {
+      if (page.stream().anyMatch(MessageOperationEndpoints::isHeld)) {
         return true;
       }
       next = page.size() < QueueBrowser.PAGE_MAX ? 0 : page.getLast().seq() + 1;

@@ -19,11 +19,11 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Orders that drain nodes. A draining node gets no new claims and leads no group, but still stores
- * mail and accepts it from clients. The order is replicated and survives restarts (I10).
- * Thread-safe. Changes block until they are committed and this node has applied them.
+ * Drains of nodes. A draining node gets no new claims and leads no group, but still stores mail and
+ * accepts it from clients. The drain is replicated and survives restarts (I10). Thread-safe.
+ * Changes block until they are committed and this node has applied them.
  */
-public final class DrainOrders {
+public final class Drains {
   private final KeyValueStore entries;
   private final ControlStateMachine stateMachine;
   private final CurrentSettings document;
@@ -32,7 +32,7 @@ public final class DrainOrders {
   /**
    * @param document returns the current cluster document; empty until this node has read one
    */
-  public DrainOrders(
+  public Drains(
       KeyValueStore entries,
       ControlStateMachine stateMachine,
       CurrentSettings document,
@@ -48,7 +48,7 @@ public final class DrainOrders {
    *
    * @param untilRestart whether the drain ends when the node starts again
    * @param force also drain the last node that delivers for a zone
-   * @return false if the node already drains; its order is unchanged then
+   * @return false if the node already drains; its drain is unchanged then
    * @throws QueueException if the node is unknown, if mail of a zone would wait, or if the result
    *     is unknown after the timeout
    */
@@ -56,7 +56,7 @@ public final class DrainOrders {
       String node, String author, String reason, boolean untilRestart, boolean force)
       throws QueueException {
     NodeRecord target = known(node);
-    NodeDrain order =
+    NodeDrain drain =
         new NodeDrain(author, reason, clock.millis(), untilRestart ? target.incarnation() : 0);
     return entries
         .update(
@@ -69,11 +69,11 @@ public final class DrainOrders {
                 return current;
               }
               Optional<String> refusal =
-                  force ? Optional.empty() : refusal(state, before, node, order);
+                  force ? Optional.empty() : refusal(state, before, node, drain);
               if (refusal.isPresent()) {
                 throw new QueueException(Reason.INVALID, refusal.get());
               }
-              return Optional.of(before.with(node, order));
+              return Optional.of(before.with(node, drain));
             })
         .changed();
   }
@@ -122,7 +122,7 @@ public final class DrainOrders {
   }
 
   private Optional<String> refusal(
-      ClusterState state, NodeDrains before, String node, NodeDrain order) {
+      ClusterState state, NodeDrains before, String node, NodeDrain drain) {
     Optional<ClusterDocumentSettings> settings = document.get();
     if (settings.isEmpty()) {
       return Optional.of("this node has not read the cluster document yet; try again");
@@ -130,7 +130,7 @@ public final class DrainOrders {
     List<String> zones =
         unservedZones(
             Assignments.of(state, settings.get()),
-            Assignments.of(state.with(before.with(node, order)), settings.get()));
+            Assignments.of(state.with(before.with(node, drain)), settings.get()));
     return zones.isEmpty()
         ? Optional.empty()
         : Optional.of(

@@ -1,8 +1,8 @@
 package io.mailraft.queue.operation;
 
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
-import io.mailraft.api.log.OrderDeliveries;
-import io.mailraft.api.log.OrderKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Orders that hold, resume, cancel, reschedule or immediately retry deliveries. Thread-safe. Calls
- * block until the order is committed and this node has applied it.
+ * Operations that hold, resume, cancel, reschedule or immediately retry deliveries. Thread-safe.
+ * Calls block until the operation is committed and this node has applied it.
  */
-public final class DeliveryOrders {
+public final class MessageOperations {
   private static final Logger MESSAGES = LoggerFactory.getLogger(LogConfig.MESSAGES);
 
   /** Maximum number of deliveries in one log record. */
@@ -53,32 +53,32 @@ public final class DeliveryOrders {
   /**
    * @param browser the messages that the caller may access
    */
-  public DeliveryOrders(NodeReplicas replicas, QueueBrowser browser, Duration timeout) {
+  public MessageOperations(NodeReplicas replicas, QueueBrowser browser, Duration timeout) {
     this.replicas = replicas;
     this.browser = browser;
     this.timeout = timeout;
   }
 
-  /** Kind of an order. */
+  /** Kind of an operation. */
   public enum Action {
     /** Holds queued and deferred deliveries: they are not attempted until they are resumed. */
-    HOLD(OrderKind.HOLD),
+    HOLD(OperationKind.HOLD),
     /** Queues held deliveries immediately. */
-    RESUME(OrderKind.RESUME),
+    RESUME(OperationKind.RELEASE),
     /** Ends queued, deferred and held deliveries as cancelled. */
-    CANCEL(OrderKind.CANCEL),
+    CANCEL(OperationKind.CANCEL),
     /** Cancels like {@link #CANCEL}, and notifies the sender. */
-    CANCEL_AND_NOTIFY(OrderKind.CANCEL),
+    CANCEL_AND_NOTIFY(OperationKind.CANCEL),
     /** Queues deferred and held deliveries immediately. */
-    SEND_NOW(OrderKind.RESUME);
+    SEND_NOW(OperationKind.RELEASE);
 
-    private final OrderKind kind;
+    private final OperationKind kind;
 
-    Action(OrderKind kind) {
+    Action(OperationKind kind) {
       this.kind = kind;
     }
 
-    /** Returns whether the order changes a delivery in that state, which needs a log record. */
+    /** Returns whether the operation changes a delivery in that state, which needs a log record. */
     private boolean changes(DeliveryState state) {
       return switch (this) {
         case HOLD -> state == DeliveryState.QUEUED || state == DeliveryState.DELIVERY_DEFERRED;
@@ -91,10 +91,10 @@ public final class DeliveryOrders {
       };
     }
 
-    /** Returns the result for a delivery whose state the order did not change. */
+    /** Returns the result for a delivery whose state the operation did not change. */
     private Result unchangedResult(PageBuilder.Row row) {
       if (!ShardReader.isOpen(row.delivery())) {
-        return kind == OrderKind.CANCEL && ShardReader.isCancelled(row.delivery())
+        return kind == OperationKind.CANCEL && ShardReader.isCancelled(row.delivery())
             ? Result.DONE
             : Result.ENDED;
       }
@@ -111,22 +111,22 @@ public final class DeliveryOrders {
     }
   }
 
-  /** Result of an order for one delivery. */
+  /** Result of an operation for one delivery. */
   public enum Result {
     /** The delivery is in the requested state. */
     DONE,
-    /** A node has claimed the delivery, so the order had no effect. */
+    /** A node has claimed the delivery, so the operation had no effect. */
     CLAIMED,
     /** The delivery had already ended. */
     ENDED,
-    /** The order does not apply to the state of the delivery. */
+    /** The operation does not apply to the state of the delivery. */
     OTHER,
     /** No open delivery has this id. */
     UNKNOWN
   }
 
   /**
-   * A delivery after an order.
+   * A delivery after an operation.
    *
    * @param row the delivery with its new state
    * @param result never {@link Result#UNKNOWN}
@@ -137,7 +137,7 @@ public final class DeliveryOrders {
    * Cancels a delivery that is queued, deferred or held.
    *
    * @param reason author and reason, at most 1,000 characters; stored as the delivery's last reply
-   * @throws QueueException if no majority committed the order before the timeout
+   * @throws QueueException if no majority committed the operation before the timeout
    */
   public Result cancel(MessageId id, int seq, String reason) throws QueueException {
     return single(Action.CANCEL, id, seq, reason);
@@ -147,7 +147,7 @@ public final class DeliveryOrders {
    * Queues a deferred or held delivery immediately. A queued delivery does not change.
    *
    * @param reason author and reason, at most 1,000 characters
-   * @throws QueueException if no majority committed the order before the timeout
+   * @throws QueueException if no majority committed the operation before the timeout
    */
   public Result sendNow(MessageId id, int seq, String reason) throws QueueException {
     return single(Action.SEND_NOW, id, seq, reason);
@@ -162,66 +162,67 @@ public final class DeliveryOrders {
     if (!open) {
       return Result.UNKNOWN;
     }
-    List<Changed> ordered = order(action, id, seq, reason);
-    Result result = ordered.isEmpty() ? Result.UNKNOWN : ordered.getFirst().result();
+    List<Changed> changes = apply(action, id, seq, reason);
+    Result result = changes.isEmpty() ? Result.UNKNOWN : changes.getFirst().result();
     return result == Result.ENDED || result == Result.OTHER ? Result.UNKNOWN : result;
   }
 
   /**
-   * Applies an order to all deliveries of a message, or to one of them.
+   * Applies an operation to all deliveries of a message, or to one of them.
    *
    * @param seq sequence number of one delivery; 0 for all
    * @param reason author and reason, at most 1,000 characters; stored with held deliveries, and as
    *     the last reply of cancelled ones
    * @return the result for each delivery, by sequence number; empty if there is no such message or
    *     delivery
-   * @throws QueueException if no majority committed the order before the timeout; some of the
+   * @throws QueueException if no majority committed the operation before the timeout; some of the
    *     deliveries may have changed
    */
-  public List<Changed> order(Action action, MessageId id, int seq, String reason)
+  public List<Changed> apply(Action action, MessageId id, int seq, String reason)
       throws QueueException {
-    List<Changed> ordered = new ArrayList<>();
-    order(action, id, seq, reason, ordered::add);
-    return ordered;
+    List<Changed> changes = new ArrayList<>();
+    apply(action, id, seq, reason, changes::add);
+    return changes;
   }
 
   /**
-   * Applies an order like {@link #order(Action, MessageId, int, String)}, but keeps only one page
-   * of deliveries in memory.
+   * Applies an operation like {@link #apply(Action, MessageId, int, String)}, but keeps only one
+   * page of deliveries in memory.
    *
    * @param results receives the result for each delivery; may block only for a moment
    */
-  public void order(Action action, MessageId id, int seq, String reason, Consumer<Changed> results)
+  public void apply(Action action, MessageId id, int seq, String reason, Consumer<Changed> results)
       throws QueueException {
     if (seq < 0 || !browser.awaitExists(id)) {
       return;
     }
     Shard shard = replicas.shards().get(id.shard());
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);
-    PageOrder order =
-        from -> orderPage(action, id, reason, shard, group, rows(group, id, from, seq));
+    PageOperation operation =
+        from -> operationPage(action, id, reason, shard, group, rows(group, id, from, seq));
     if (seq == 0) {
-      orderPages(shard, id, order, results);
+      operationPages(shard, id, operation, results);
     } else {
-      order.apply(seq).forEach(results);
+      operation.apply(seq).forEach(results);
     }
   }
 
-  /** Order for the page of deliveries that begins at a sequence number. */
-  private interface PageOrder {
+  /** Operation for the page of deliveries that begins at a sequence number. */
+  private interface PageOperation {
     List<Changed> apply(int from) throws QueueException;
   }
 
-  private void orderPages(Shard shard, MessageId id, PageOrder order, Consumer<Changed> results)
+  private void operationPages(
+      Shard shard, MessageId id, PageOperation operation, Consumer<Changed> results)
       throws QueueException {
     if (shard.delivery(id, SMALL + 1).isEmpty()) {
-      order.apply(1).forEach(results);
+      operation.apply(1).forEach(results);
       return;
     }
     for (int from = 1; shard.delivery(id, from).isPresent(); from += PAGE) {
       awaitTurn();
       try {
-        order.apply(from).forEach(results);
+        operation.apply(from).forEach(results);
       } finally {
         TURNS.release();
       }
@@ -236,7 +237,7 @@ public final class DeliveryOrders {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new QueueException(Reason.STOPPING, "interrupted while an order waited", e);
+      throw new QueueException(Reason.STOPPING, "interrupted while an operation waited", e);
     }
   }
 
@@ -253,7 +254,7 @@ public final class DeliveryOrders {
       throws QueueException {
     if (browser.awaitExists(id)) {
       Shard shard = replicas.shards().get(id.shard());
-      orderPages(shard, id, from -> reschedulePage(shard, id, from, sendAt, reason), results);
+      operationPages(shard, id, from -> reschedulePage(shard, id, from, sendAt, reason), results);
     }
   }
 
@@ -310,19 +311,19 @@ public final class DeliveryOrders {
    *
    * @param action {@code HOLD} or {@code CANCEL}
    */
-  public void orderAfterClaim(Action action, MessageId id, int seq, String reason)
+  public void applyAfterClaim(Action action, MessageId id, int seq, String reason)
       throws QueueException {
-    OrderDeliveries order =
-        OrderDeliveries.newBuilder()
+    DeliveryOperation operation =
+        DeliveryOperation.newBuilder()
             .setKind(action.kind)
             .setReason(reason)
             .setAfterClaim(true)
             .addDeliveries(ref(id, seq))
             .build();
-    decide(replicas.shards().get(id.shard()), Record.newBuilder().setOrder(order).build());
+    decide(replicas.shards().get(id.shard()), Record.newBuilder().setOperation(operation).build());
   }
 
-  private List<Changed> orderPage(
+  private List<Changed> operationPage(
       Action action,
       MessageId id,
       String reason,
@@ -330,8 +331,8 @@ public final class DeliveryOrders {
       RaftGroupHandle group,
       List<PageBuilder.Row> page)
       throws QueueException {
-    OrderDeliveries.Builder order =
-        OrderDeliveries.newBuilder()
+    DeliveryOperation.Builder operation =
+        DeliveryOperation.newBuilder()
             .setKind(action.kind)
             .setReason(reason)
             .setNotify(action == Action.CANCEL_AND_NOTIFY);
@@ -339,44 +340,47 @@ public final class DeliveryOrders {
       // Without a change no log entry is written. Claimed deliveries (state QUEUED) are included,
       // because the claim may have ended since this replica applied it.
       if (action.changes(row.delivery().getState())) {
-        order.addDeliveries(ref(id, row.id().seq()));
+        operation.addDeliveries(ref(id, row.id().seq()));
       }
     }
-    if (order.getDeliveriesCount() == 0) {
+    if (operation.getDeliveriesCount() == 0) {
       return page.stream()
           .map(row -> new Changed(listed(row), action.unchangedResult(row)))
           .toList();
     }
-    decide(shard, Record.newBuilder().setOrder(order).build());
-    List<Changed> ordered = new ArrayList<>(page.size());
+    decide(shard, Record.newBuilder().setOperation(operation).build());
+    List<Changed> changes = new ArrayList<>(page.size());
     ShardReader rows = new ShardReader(group.view());
     for (PageBuilder.Row before : page) {
       rows.deliveries(id, before.id().seq(), 1).stream()
           .filter(row -> row.id().equals(before.id()))
           .findFirst()
-          .ifPresent(row -> ordered.add(new Changed(listed(row), result(action, before, row))));
+          .ifPresent(row -> changes.add(new Changed(listed(row), result(action, before, row))));
     }
-    ordered.forEach(changed -> log(action.name().toLowerCase(Locale.ROOT), changed, reason));
-    return ordered;
+    changes.forEach(changed -> log(action.name().toLowerCase(Locale.ROOT), changed, reason));
+    return changes;
   }
 
-  private static void log(String order, Changed ordered, String reason) {
-    ListedDelivery delivery = ordered.row();
+  private static void log(String operation, Changed changes, String reason) {
+    ListedDelivery delivery = changes.row();
     MESSAGES
         .atInfo()
         .addKeyValue("id", delivery.id().toString())
         .addKeyValue("seq", delivery.seq())
         .addKeyValue("zone", delivery.delivery().getZone())
         .addKeyValue("domain", delivery.delivery().getDomain())
-        .addKeyValue("order", order)
-        .addKeyValue("result", ordered.result().name().toLowerCase(Locale.ROOT))
+        .addKeyValue("operation", operation)
+        .addKeyValue("result", changes.result().name().toLowerCase(Locale.ROOT))
         .addKeyValue("by", reason)
-        .log(order.startsWith("cancel") && ordered.result() == Result.DONE ? "cancelled" : "order");
+        .log(
+            operation.startsWith("cancel") && changes.result() == Result.DONE
+                ? "cancelled"
+                : "operation");
   }
 
   /**
-   * Returns the result of an order by the states before and after it. A resumed delivery may have
-   * been claimed, or may have ended, since the order was applied.
+   * Returns the result of an operation by the states before and after it. A resumed delivery may
+   * have been claimed, or may have ended, since the operation was applied.
    */
   private static Result result(Action action, PageBuilder.Row before, PageBuilder.Row row) {
     boolean resumed =

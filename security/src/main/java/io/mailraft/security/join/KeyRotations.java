@@ -24,14 +24,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** Start and progress of rotations of the keys, for operators. Thread-safe. */
-public final class RotationOrders {
+public final class KeyRotations {
   private final Path dataDirectory;
   private final Queue queue;
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
   private final RotationStore store;
 
-  public RotationOrders(
+  public KeyRotations(
       Path dataDirectory, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
     this.dataDirectory = dataDirectory;
     this.queue = queue;

@@ -1,11 +1,11 @@
 package io.mailraft.queue.selection;
 
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.QueueOperation;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
-import io.mailraft.api.log.OrderDeliveries;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.orders.StoredOrder;
+import io.mailraft.api.operations.StoredOperation;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
@@ -37,15 +37,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the deliveries of one order, and changes them in small batches. Runs on the leader of the
- * control group.
+ * Counts the deliveries of one operation, and changes them in small batches. Runs on the leader of
+ * the control group.
  *
  * <p>The position is stored each second. After a failure, another node continues there and repeats
  * the last batches. That changes nothing, because the deliveries no longer match or were attempted
- * since the order began.
+ * since the operation began.
  */
-final class OrderTask {
-  private static final Logger LOG = LoggerFactory.getLogger(OrderTask.class);
+final class OperationTask {
+  private static final Logger LOG = LoggerFactory.getLogger(OperationTask.class);
 
   /** Maximum number of deliveries in one step of the walk. */
   private static final int PAGE_ROWS = 1_000;
@@ -57,29 +57,29 @@ final class OrderTask {
 
   private static final Duration APPLY_WAIT = Duration.ofSeconds(10);
 
-  /** Longest wait for attempts in progress. Orders for them remain valid after that. */
+  /** Longest wait for attempts in progress. Operations for them remain valid after that. */
   private static final Duration CLAIMS_WAIT = Duration.ofSeconds(30);
 
   /** Maximum number of attempts in progress that are watched. */
   private static final int CLAIMS_MAX = 50_000;
 
-  /** Lowest rate of an order whose changes are spread over time, in deliveries per second. */
+  /** Lowest rate of an operation whose changes are spread over time, in deliveries per second. */
   private static final double RATE_MIN = 10;
 
   private static final int ROWS_MAX = 10;
 
   private final String id;
-  private final OrderStore store;
+  private final OperationStore store;
   private final List<RaftGroupHandle> allShards;
   private final ShardProposer proposer;
   private final BatchPace pace;
   private final BooleanSupplier leading;
   private final InstantSource clock;
 
-  /** Deliveries that were claimed when the order reached them. */
+  /** Deliveries that were claimed when the operation reached them. */
   private final List<DeliveryId> claimed = new ArrayList<>();
 
-  /** Shards that existed when the order was created. */
+  /** Shards that existed when the operation was created. */
   private List<RaftGroupHandle> shards = List.of();
 
   private long checked;
@@ -90,9 +90,9 @@ final class OrderTask {
   /**
    * @param shards groups of the shards on this node; can grow
    */
-  OrderTask(
+  OperationTask(
       String id,
-      OrderStore store,
+      OperationStore store,
       List<RaftGroupHandle> shards,
       ShardProposer proposer,
       BatchPace pace,
@@ -107,78 +107,82 @@ final class OrderTask {
     this.clock = clock;
   }
 
-  /** Works until the order waits for an operator, has ended, or this node no longer leads. */
+  /** Works until the operation waits for an operator, has ended, or this node no longer leads. */
   void run() throws InterruptedException {
     boolean warned = false;
     while (leading.getAsBoolean()) {
-      Optional<StoredOrder> order = store.find(id).filter(found -> OrderState.of(found).active());
-      if (order.isEmpty()) {
+      Optional<StoredOperation> operation =
+          store.find(id).filter(found -> OperationState.of(found).active());
+      if (operation.isEmpty()) {
         return;
       }
       try {
-        int number = order.get().getLastIndexesCount();
+        int number = operation.get().getLastIndexesCount();
         if (allShards.size() < number) {
           throw new QueueException(Reason.BUSY, "this node has not opened all shards yet");
         }
         shards = List.copyOf(allShards).subList(0, number);
         for (int shard = 0; shard < number; shard++) {
-          awaitApplied(shards.get(shard), order.get().getLastIndexes(shard));
+          awaitApplied(shards.get(shard), operation.get().getLastIndexes(shard));
         }
-        if (OrderState.of(order.get()) == OrderState.COUNTING) {
-          count(order.get());
+        if (OperationState.of(operation.get()) == OperationState.COUNTING) {
+          count(operation.get());
         } else {
-          execute(order.get());
+          execute(operation.get());
         }
       } catch (QueueException e) {
         if (e.reason() == Reason.INVALID || e.reason() == Reason.OLDER_NODE) {
           fail(String.valueOf(e.getMessage()));
         } else if (!warned) {
-          LOG.warn("order on a selection waits, retrying id={} error=\"{}\"", id, e.getMessage());
+          LOG.warn(
+              "operation on a selection waits, retrying id={} error=\"{}\"", id, e.getMessage());
           warned = true;
         }
         TimeUnit.SECONDS.sleep(1); // Delay of the next attempt.
       } catch (ReplicaUnavailableException e) {
         // The read has waited long enough.
         if (!warned) {
-          LOG.warn("order on a selection waits, retrying id={} error=\"{}\"", id, e.getMessage());
+          LOG.warn(
+              "operation on a selection waits, retrying id={} error=\"{}\"", id, e.getMessage());
           warned = true;
         }
       }
     }
   }
 
-  /** Ends the order with an error. */
+  /** Ends the operation with an error. */
   void fail(String error) {
     try {
-      end(OrderState.FAILED, order -> order.setError(error));
-      LOG.warn("order on a selection failed id={} error=\"{}\"", id, error);
+      end(OperationState.FAILED, operation -> operation.setError(error));
+      LOG.warn("operation on a selection failed id={} error=\"{}\"", id, error);
     } catch (QueueException e) {
-      LOG.warn("cannot store the failure of order {}, retrying: {}", id, e.getMessage());
+      LOG.warn("cannot store the failure of operation {}, retrying: {}", id, e.getMessage());
     }
   }
 
-  /** Returns whether the order is still in a state, and this node works on it. */
-  private boolean continues(OrderState state) {
+  /** Returns whether the operation is still in a state, and this node works on it. */
+  private boolean continues(OperationState state) {
     return leading.getAsBoolean()
-        && store.find(id).filter(order -> OrderState.of(order) == state).isPresent();
+        && store.find(id).filter(operation -> OperationState.of(operation) == state).isPresent();
   }
 
-  private static DeliverySelection selection(StoredOrder order) {
+  private static DeliverySelection selection(StoredOperation operation) {
     return DeliverySelection.of(
-        order.getOrder().getRequest().getSelection(), order.getOrder().getCreatedMillis());
+        operation.getOperation().getRequest().getSelection(),
+        operation.getOperation().getCreatedMillis());
   }
 
-  /** Returns whether a message was accepted before the order was created. */
-  private static boolean isOlder(Row row, StoredOrder order) {
-    return row.message().getIndex() <= order.getLastIndexes(row.id().message().shard());
+  /** Returns whether a message was accepted before the operation was created. */
+  private static boolean isOlder(Row row, StoredOperation operation) {
+    return row.message().getIndex() <= operation.getLastIndexes(row.id().message().shard());
   }
 
-  private void count(StoredOrder order) throws QueueException, InterruptedException {
-    CreateOrderRequest request = order.getOrder().getRequest();
-    OrderAction action = OrderAction.of(request.getAction());
-    DeliverySelection selection = selection(order);
+  private void count(StoredOperation operation) throws QueueException, InterruptedException {
+    CreateOperationRequest request = operation.getOperation().getRequest();
+    OperationAction action = OperationAction.of(request.getAction());
+    DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
-    QueueTally tally = new QueueTally(order.getOrder().getCreatedMillis());
+    QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis());
     boolean countsDelivered =
         request.getSelection().getTagsCount() + request.getSelection().getMessagesCount() > 0;
     long[] delivered = {0};
@@ -188,7 +192,7 @@ final class OrderTask {
       DeliveryId from = at.get();
       SelectionWalk.Step step = pace.read(() -> walk.next(from, PAGE_ROWS));
       for (Row row : step.rows()) {
-        if (!isOlder(row, order)) {
+        if (!isOlder(row, operation)) {
           continue;
         }
         if (countsDelivered
@@ -203,7 +207,7 @@ final class OrderTask {
       checked += step.rows().size();
       at = step.next();
       if (isStoreDue()) {
-        if (!continues(OrderState.COUNTING)) {
+        if (!continues(OperationState.COUNTING)) {
           return;
         }
         store(state -> state.setMatching(tally.total("", Optional.empty()).count()));
@@ -215,12 +219,12 @@ final class OrderTask {
         store.update(
             id,
             current -> {
-              if (OrderState.of(current) != OrderState.COUNTING) {
+              if (OperationState.of(current) != OperationState.COUNTING) {
                 return current;
               }
-              StoredOrder.Builder counted = current.toBuilder();
+              StoredOperation.Builder counted = current.toBuilder();
               counted
-                  .getOrderBuilder()
+                  .getOperationBuilder()
                   .setMatching(total.count())
                   .setInDelivery(action.awaitsClaims() ? total.count(State.CLAIMED) : 0)
                   .setDelivered(delivered[0])
@@ -232,35 +236,36 @@ final class OrderTask {
                   .clearZones()
                   .addAllZones(
                       QueueRows.largest(tally.groups(By.ZONE, "", Optional.empty()), ROWS_MAX))
-                  .setState((request.getRun() ? OrderState.RUNNING : OrderState.READY).text());
+                  .setState(
+                      (request.getRun() ? OperationState.RUNNING : OperationState.READY).text());
               return counted.setRunMillis(request.getRun() ? runMillis : 0).build();
             });
     checked = 0;
   }
 
-  private void execute(StoredOrder order) throws QueueException, InterruptedException {
-    CreateOrderRequest request = order.getOrder().getRequest();
-    OrderAction action = OrderAction.of(request.getAction());
-    DeliverySelection selection = selection(order);
+  private void execute(StoredOperation operation) throws QueueException, InterruptedException {
+    CreateOperationRequest request = operation.getOperation().getRequest();
+    OperationAction action = OperationAction.of(request.getAction());
+    DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
-    double rate = rate(order);
+    double rate = rate(operation);
     int batch = (int) Math.clamp(Math.ceil(rate), 1, BATCH);
-    checked = order.getOrder().getChecked();
-    changed = order.getOrder().getChanged();
-    unchanged = order.getOrder().getUnchanged();
+    checked = operation.getOperation().getChecked();
+    changed = operation.getOperation().getChanged();
+    unchanged = operation.getOperation().getUnchanged();
     claimed.clear();
-    Optional<DeliveryId> at = Optional.of(position(order));
+    Optional<DeliveryId> at = Optional.of(position(operation));
     while (at.isPresent()) {
       DeliveryId from = at.get();
       SelectionWalk.Step step = pace.read(() -> walk.next(from, PAGE_ROWS));
       List<Row> rows =
           step.rows().stream()
-              .filter(row -> isOlder(row, order))
-              .filter(row -> action.changes(row, request, order.getRunMillis()))
+              .filter(row -> isOlder(row, operation))
+              .filter(row -> action.changes(row, request, operation.getRunMillis()))
               .filter(selection::matches)
               .toList();
       for (int start = 0; start < rows.size(); start += batch) {
-        if (!continues(OrderState.RUNNING)) {
+        if (!continues(OperationState.RUNNING)) {
           store(state -> {});
           return;
         }
@@ -278,17 +283,20 @@ final class OrderTask {
       at = step.next();
       if (isStoreDue() && at.isPresent()) {
         storePosition(at.get());
-        if (!continues(OrderState.RUNNING)) {
+        if (!continues(OperationState.RUNNING)) {
           return;
         }
       }
     }
     awaitClaims(action, request);
     // Deliveries that ended after they were counted are not among the rows above.
-    unchanged = Math.max(unchanged, order.getOrder().getMatching() - changed - claimed.size());
-    end(OrderState.DONE, state -> state.setChecked(state.getTotal()).setInDelivery(claimed.size()));
+    unchanged =
+        Math.max(unchanged, operation.getOperation().getMatching() - changed - claimed.size());
+    end(
+        OperationState.DONE,
+        state -> state.setChecked(state.getTotal()).setInDelivery(claimed.size()));
     LOG.info(
-        "order on a selection done id={} action={} changed={} unchanged={} author=\"{}\""
+        "operation on a selection done id={} action={} changed={} unchanged={} author=\"{}\""
             + " reason=\"{}\"",
         id,
         request.getAction(),
@@ -298,22 +306,24 @@ final class OrderTask {
         request.getReason());
   }
 
-  private static double rate(StoredOrder order) {
-    return order.getSpreadMillis() == 0
+  private static double rate(StoredOperation operation) {
+    return operation.getSpreadMillis() == 0
         ? Double.MAX_VALUE
-        : Math.max(RATE_MIN, 1000.0 * order.getOrder().getMatching() / order.getSpreadMillis());
+        : Math.max(
+            RATE_MIN,
+            1000.0 * operation.getOperation().getMatching() / operation.getSpreadMillis());
   }
 
-  private static DeliveryId position(StoredOrder order) {
-    return order.getNextId().isEmpty()
+  private static DeliveryId position(StoredOperation operation) {
+    return operation.getNextId().isEmpty()
         ? OrderedDeliveryReader.first()
-        : new DeliveryId(MessageId.of(order.getNextId()), order.getNextSeq());
+        : new DeliveryId(MessageId.of(operation.getNextId()), operation.getNextSeq());
   }
 
   /** Changes a batch, with one log record for each shard. */
-  private void change(List<Row> rows, OrderAction action, CreateOrderRequest request)
+  private void change(List<Row> rows, OperationAction action, CreateOperationRequest request)
       throws QueueException, InterruptedException {
-    Map<Integer, OrderDeliveries.Builder> records = new HashMap<>();
+    Map<Integer, DeliveryOperation.Builder> records = new HashMap<>();
     for (Row row : rows) {
       records
           .computeIfAbsent(row.id().message().shard(), _ -> action.record(request))
@@ -322,10 +332,10 @@ final class OrderTask {
                   .setId(row.id().message().toByteString())
                   .setSeq(row.id().seq()));
     }
-    for (Map.Entry<Integer, OrderDeliveries.Builder> entry : records.entrySet()) {
-      OrderDeliveries record = entry.getValue().build();
+    for (Map.Entry<Integer, DeliveryOperation.Builder> entry : records.entrySet()) {
+      DeliveryOperation record = entry.getValue().build();
       ApplyResult result =
-          proposer.decide(entry.getKey(), Record.newBuilder().setOrder(record).build());
+          proposer.decide(entry.getKey(), Record.newBuilder().setOperation(record).build());
       switch (result) {
         case ApplyResult.Accepted(long index, long done) -> {
           long applied = done;
@@ -350,7 +360,7 @@ final class OrderTask {
 
   /** Watches the deliveries of a record that are claimed. Some claims may have ended since. */
   private Reached watchClaims(
-      OrderDeliveries record, OrderAction action, CreateOrderRequest request) {
+      DeliveryOperation record, OperationAction action, CreateOperationRequest request) {
     long waiting = 0;
     long done = 0;
     for (DeliveryRef ref : record.getDeliveriesList()) {
@@ -384,11 +394,13 @@ final class OrderTask {
             .findFirst();
   }
 
-  /** Waits for attempts in progress, and counts which of them the order has changed after all. */
-  private void awaitClaims(OrderAction action, CreateOrderRequest request)
+  /**
+   * Waits for attempts in progress, and counts which of them the operation has changed after all.
+   */
+  private void awaitClaims(OperationAction action, CreateOperationRequest request)
       throws QueueException, InterruptedException {
     long end = System.nanoTime() + CLAIMS_WAIT.toNanos();
-    while (!claimed.isEmpty() && System.nanoTime() - end < 0 && continues(OrderState.RUNNING)) {
+    while (!claimed.isEmpty() && System.nanoTime() - end < 0 && continues(OperationState.RUNNING)) {
       for (Iterator<DeliveryId> each = claimed.iterator(); each.hasNext(); ) {
         Optional<StoredDelivery> ended =
             row(each.next()).filter(row -> !row.claimed()).map(PageBuilder.Row::delivery);
@@ -412,8 +424,8 @@ final class OrderTask {
     return System.nanoTime() - storedNanos > STORE_INTERVAL.toNanos();
   }
 
-  /** Stores the progress, whatever the state of the order is by now. */
-  private void store(Consumer<QueueOrder.Builder> change) throws QueueException {
+  /** Stores the progress, whatever the state of the operation is by now. */
+  private void store(Consumer<QueueOperation.Builder> change) throws QueueException {
     var _ = store.update(id, current -> withProgress(current, change).build());
     storedNanos = System.nanoTime();
   }
@@ -430,30 +442,31 @@ final class OrderTask {
     storedNanos = System.nanoTime();
   }
 
-  private StoredOrder.Builder withProgress(
-      StoredOrder current, Consumer<QueueOrder.Builder> change) {
-    StoredOrder.Builder next = current.toBuilder();
-    QueueOrder.Builder order = next.getOrderBuilder();
-    order
-        .setChecked(order.getTotal() == 0 ? checked : Math.min(order.getTotal(), checked))
+  private StoredOperation.Builder withProgress(
+      StoredOperation current, Consumer<QueueOperation.Builder> change) {
+    StoredOperation.Builder next = current.toBuilder();
+    QueueOperation.Builder operation = next.getOperationBuilder();
+    operation
+        .setChecked(operation.getTotal() == 0 ? checked : Math.min(operation.getTotal(), checked))
         .setChanged(changed)
         .setUnchanged(unchanged);
-    change.accept(order);
+    change.accept(operation);
     return next;
   }
 
-  private void end(OrderState state, Consumer<QueueOrder.Builder> change) throws QueueException {
+  private void end(OperationState state, Consumer<QueueOperation.Builder> change)
+      throws QueueException {
     long now = clock.millis();
     var _ =
         store.update(
             id,
             current ->
-                OrderState.of(current).active()
+                OperationState.of(current).active()
                     ? withProgress(
                             current,
-                            order -> {
-                              order.setState(state.text()).setEndedMillis(now);
-                              change.accept(order);
+                            operation -> {
+                              operation.setState(state.text()).setEndedMillis(now);
+                              change.accept(operation);
                             })
                         .build()
                     : withProgress(current, _ -> {}).build());

@@ -1,11 +1,11 @@
-// Orders on a selection of deliveries: form, preview, progress.
+// Operations on a selection of deliveries: form, preview, progress.
 import { useContext, useState } from "preact/hooks";
 import { paths, post } from "./api.js";
 import { useCall } from "./live.js";
 import { describe } from "./selection.js";
 import { Bar, Choice, Cluster, Dialog, DialogButtons, Field, Problem, ReasonField, Result, State, Text, Time, html, number, openDeliveries, plural, useAction, useRole } from "./ui.js";
 
-/** Button, and what the order does with the matching deliveries. */
+/** Button, and what the operation does with the matching deliveries. */
 export const ACTIONS = {
   retry: ["Retry", "Deferred deliveries are attempted now."],
   hold: ["Hold", "Deliveries are not attempted until they are released."],
@@ -15,12 +15,12 @@ export const ACTIONS = {
   cancel: ["Cancel", "Deliveries end. Their senders get no notification, unless you choose it."],
 };
 
-/** Orders that can apply to all deliveries. */
+/** Operations that can apply to all deliveries. */
 const WITHOUT_FILTER = ["retry", "release"];
 
 const ENDED = ["done", "stopped", "failed"];
 
-export function OrderButtons({ selection, onDone }) {
+export function OperationButtons({ selection, onDone }) {
   const [action, setAction] = useState();
   const allowed = useRole("OPERATE");
   const empty = Object.keys(selection).length === 0;
@@ -28,17 +28,17 @@ export function OrderButtons({ selection, onDone }) {
     return null;
   }
   return html`
-    <div class="toolbar" role="group" aria-label="Orders on all matching deliveries">
+    <div class="toolbar" role="group" aria-label="Operations on all matching deliveries">
       <span class="muted">All matching deliveries:</span>
       ${Object.entries(ACTIONS).map(
         ([name, [text]]) => html`
           <button type="button" disabled=${empty && !WITHOUT_FILTER.includes(name)} onClick=${() => setAction(name)}>${text}</button>
         `,
       )}
-      ${empty && html`<span class="muted">The other orders need a filter.</span>`}
+      ${empty && html`<span class="muted">The other operations need a filter.</span>`}
     </div>
     ${action &&
-    html`<${OrderDialog}
+    html`<${OperationDialog}
       action=${action}
       selection=${selection}
       onClose=${() => {
@@ -61,7 +61,7 @@ export function MoveButton({ text, selection, onDone }) {
     allowed &&
     html`
       <button type="button" onClick=${() => setOpen(true)}>${text}</button>
-      ${open && html`<${OrderDialog} action="move" selection=${selection} onClose=${close} />`}
+      ${open && html`<${OperationDialog} action="move" selection=${selection} onClose=${close} />`}
     `
   );
 }
@@ -69,11 +69,11 @@ export function MoveButton({ text, selection, onDone }) {
 /** Returns the first zone that the selection does not name. */
 const otherZone = (zones, { zones: selected = [] }) => zones.find((zone) => !selected.includes(zone.name))?.name ?? "";
 
-/** Dialog that creates an order, shows what it will change, and runs it after a confirmation. */
-export function OrderDialog({ action, selection, onClose }) {
+/** Dialog that creates an operation, shows what it will change, and runs it after a confirmation. */
+export function OperationDialog({ action, selection, onClose }) {
   const { zones } = useContext(Cluster);
   const [text, explanation] = ACTIONS[action];
-  const [order, setOrder] = useState();
+  const [operation, setOperation] = useState();
   const [fields, setFields] = useState({ reason: "", text: "", notify: false, zone: otherZone(zones, selection) });
   const { running, error, run } = useAction();
   const change = (name) => (value) => setFields((last) => ({ ...last, [name]: value }));
@@ -86,10 +86,10 @@ export function OrderDialog({ action, selection, onClose }) {
     } else if (action === "cancel") {
       request.notify = fields.notify;
     }
-    setOrder(await run(() => post(paths.orders(), request)));
+    setOperation(await run(() => post(paths.operations(), request)));
   };
-  if (order) {
-    return html`<${OrderProgress} id=${order.id} title=${text} onClose=${onClose} />`;
+  if (operation) {
+    return html`<${OperationProgress} id=${operation.id} title=${text} onClose=${onClose} />`;
   }
   return html`
     <${Dialog} title=${`${text} deliveries`} onClose=${onClose} onSubmit=${submit}>
@@ -123,8 +123,8 @@ export function Conditions({ selection }) {
   `;
 }
 
-function OrderProgress({ id, title, onClose }) {
-  const call = useCall(paths.order(id), true);
+function OperationProgress({ id, title, onClose }) {
+  const call = useCall(paths.operation(id), true);
   const { running, error, run } = useAction();
   const act = (path) => async () => {
     await run(() => post(path));
@@ -132,20 +132,20 @@ function OrderProgress({ id, title, onClose }) {
   };
   const state = call.data?.state;
   const open = state && !ENDED.includes(state);
-  // Without a confirmation, the order must not wait for 15 minutes.
+  // Without a confirmation, the operation must not wait for 15 minutes.
   const close = () => {
     if (state === "counting" || state === "ready") {
-      post(paths.stopOrder(id)).catch(() => {});
+      post(paths.stopOperation(id)).catch(() => {});
     }
     onClose();
   };
   return html`
-    <${Dialog} title=${`${title} deliveries`} onClose=${close} onSubmit=${act(paths.runOrder(id))} wide>
-      <${Result} call=${call}>${(data) => html`<${OrderDetails} order=${data} />`}<//>
+    <${Dialog} title=${`${title} deliveries`} onClose=${close} onSubmit=${act(paths.runOperation(id))} wide>
+      <${Result} call=${call}>${(data) => html`<${OperationDetails} operation=${data} />`}<//>
       <${Problem} error=${error} />
       <footer>
-        ${state === "running" && html`<span class="muted">The order continues if you close this window.</span>`}
-        ${state === "running" && html`<button type="button" disabled=${running} onClick=${act(paths.stopOrder(id))}>Stop</button>`}
+        ${state === "running" && html`<span class="muted">The operation continues if you close this window.</span>`}
+        ${state === "running" && html`<button type="button" disabled=${running} onClick=${act(paths.stopOperation(id))}>Stop</button>`}
         <button type="button" class="quiet" onClick=${close}>${open && state !== "running" ? "Cancel" : "Close"}</button>
         ${(state === "ready" || state === "counting") &&
         html`
@@ -158,23 +158,23 @@ function OrderProgress({ id, title, onClose }) {
   `;
 }
 
-/** Preview or progress of an order. */
-export function OrderDetails({ order }) {
-  const counting = order.state === "counting";
+/** Preview or progress of an operation. */
+export function OperationDetails({ operation }) {
+  const counting = operation.state === "counting";
   return html`
-    <${Conditions} selection=${order.request.selection} />
+    <${Conditions} selection=${operation.request.selection} />
     <p role="status">
-      <${State} value=${order.state} /> <b>${plural(order.matching, "delivery matches", "deliveries match")}</b>${counting && " so far"}.
-      ${order.changed > 0 && ` ${number(order.changed)} changed.`} ${order.unchanged > 0 && ` ${number(order.unchanged)} had ended or no longer matched.`}
+      <${State} value=${operation.state} /> <b>${plural(operation.matching, "delivery matches", "deliveries match")}</b>${counting && " so far"}.
+      ${operation.changed > 0 && ` ${number(operation.changed)} changed.`} ${operation.unchanged > 0 && ` ${number(operation.unchanged)} had ended or no longer matched.`}
     </p>
-    ${(counting || order.state === "running") && html`<${Bar} value=${order.checked} max=${order.total} tone="good" />`}
-    ${order.inDelivery > 0 &&
-    !ENDED.includes(order.state) &&
-    html`<p>${plural(order.inDelivery, "delivery is", "deliveries are")} being attempted now. They change after the attempt, unless it succeeds.</p>`}
-    ${order.delivered > 0 && html`<p class="notice warn">${plural(order.delivered, "delivery", "deliveries")} of this selection arrived already.</p>`}
-    ${order.error && html`<p class="notice bad"><${Text} value=${order.error} /></p>`}
-    <${Counts} title="Domains" rows=${order.domains} /> <${Counts} title="Zones" rows=${order.zones} />
-    ${order.endedMillis > 0 && html`<p class="muted">Ended <${Time} at=${order.endedMillis} /></p>`}
+    ${(counting || operation.state === "running") && html`<${Bar} value=${operation.checked} max=${operation.total} tone="good" />`}
+    ${operation.inDelivery > 0 &&
+    !ENDED.includes(operation.state) &&
+    html`<p>${plural(operation.inDelivery, "delivery is", "deliveries are")} being attempted now. They change after the attempt, unless it succeeds.</p>`}
+    ${operation.delivered > 0 && html`<p class="notice warn">${plural(operation.delivered, "delivery", "deliveries")} of this selection arrived already.</p>`}
+    ${operation.error && html`<p class="notice bad"><${Text} value=${operation.error} /></p>`}
+    <${Counts} title="Domains" rows=${operation.domains} /> <${Counts} title="Zones" rows=${operation.zones} />
+    ${operation.endedMillis > 0 && html`<p class="muted">Ended <${Time} at=${operation.endedMillis} /></p>`}
   `;
 }
 

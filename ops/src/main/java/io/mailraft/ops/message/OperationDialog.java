@@ -1,15 +1,15 @@
 package io.mailraft.ops.message;
 
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.admin.GetOrderRequest;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.GetOperationRequest;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.QueueRow;
-import io.mailraft.api.admin.RunOrderRequest;
+import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.Selection;
-import io.mailraft.api.admin.StopOrderRequest;
+import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
@@ -25,26 +25,26 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Order on several deliveries: shows their numbers, asks for a confirmation, and shows the progress
- * until the order has ended.
+ * Operation on several deliveries: shows their numbers, asks for a confirmation, and shows the
+ * progress until the operation has ended.
  */
-final class SelectionOrder {
+final class OperationDialog {
   private static final int RECEIVERS_SHOWN = 10;
   private static final int PAGE = 1_000;
 
-  private final CreateOrderRequest request;
-  private final OrderConfirmation confirmation;
+  private final CreateOperationRequest request;
+  private final ConfirmationOptions confirmation;
   private final ServerOptions options;
   private final CommandSpec spec;
   private final Terminal terminal;
   private final PrintWriter out;
 
   /**
-   * @param request order without author, reason and state
+   * @param request operation without author, reason and state
    */
-  SelectionOrder(
-      CreateOrderRequest request,
-      OrderConfirmation confirmation,
+  OperationDialog(
+      CreateOperationRequest request,
+      ConfirmationOptions confirmation,
       ServerOptions options,
       CommandSpec spec) {
     this.request = request;
@@ -56,14 +56,14 @@ final class SelectionOrder {
   }
 
   /**
-   * Runs the order. Returns the exit status.
+   * Runs the operation. Returns the exit status.
    *
    * @param allReceivers whether to list all recipients that already have the message
    */
   int run(boolean allReceivers) throws AdminException, InterruptedException {
     try (AdminClient client = options.client()) {
-      QueueOrder counted =
-          await(client, client.queue(options.timeout(), queue -> queue.createOrder(request)));
+      QueueOperation counted =
+          await(client, client.queue(options.timeout(), queue -> queue.createOperation(request)));
       if (!counted.getState().equals("ready")) {
         return end(counted);
       }
@@ -74,11 +74,12 @@ final class SelectionOrder {
         }
       }
       if (counted.getMatching() == 0 || confirmation.dryRun() || !isConfirmed(counted)) {
-        QueueOrder stopped =
+        QueueOperation stopped =
             client.queue(
                 options.timeout(),
                 queue ->
-                    queue.stopOrder(StopOrderRequest.newBuilder().setId(counted.getId()).build()));
+                    queue.stopOperation(
+                        StopOperationRequest.newBuilder().setId(counted.getId()).build()));
         if (options.json()) {
           print(stopped);
         }
@@ -87,21 +88,24 @@ final class SelectionOrder {
         }
         return confirmation.dryRun() ? 0 : refuse();
       }
-      QueueOrder running =
+      QueueOperation running =
           client.queue(
               options.timeout(),
-              queue -> queue.runOrder(RunOrderRequest.newBuilder().setId(counted.getId()).build()));
+              queue ->
+                  queue.runOperation(
+                      RunOperationRequest.newBuilder().setId(counted.getId()).build()));
       return end(awaitEnd(client, running));
     } finally {
       terminal.clear();
     }
   }
 
-  private boolean isConfirmed(QueueOrder order) {
+  private boolean isConfirmed(QueueOperation operation) {
     return confirmation.yes()
-        || order.getMatching() == 1
+        || operation.getMatching() == 1
         || terminal.confirms(
-            "%s %,d deliveries?".formatted(capitalized(request.getAction()), order.getMatching()));
+            "%s %,d deliveries?"
+                .formatted(capitalized(request.getAction()), operation.getMatching()));
   }
 
   private int refuse() {
@@ -115,7 +119,7 @@ final class SelectionOrder {
     return spec.exitCodeOnInvalidInput();
   }
 
-  private QueueOrder awaitEnd(AdminClient client, QueueOrder running)
+  private QueueOperation awaitEnd(AdminClient client, QueueOperation running)
       throws AdminException, InterruptedException {
     try {
       return await(client, running);
@@ -124,44 +128,46 @@ final class SelectionOrder {
       spec.commandLine()
           .getErr()
           .println(
-              "order %s continues in the background; see \"mailraft message orders\""
+              "operation %s continues in the background; see \"mailraft message operations\""
                   .formatted(running.getId()));
       throw e;
     }
   }
 
-  /** Shows the progress until the order has been counted or has ended. */
-  private QueueOrder await(AdminClient client, QueueOrder order)
+  /** Shows the progress until the operation has been counted or has ended. */
+  private QueueOperation await(AdminClient client, QueueOperation operation)
       throws AdminException, InterruptedException {
-    QueueOrder current = order;
+    QueueOperation current = operation;
     while (current.getState().equals("counting") || current.getState().equals("running")) {
       if (current.getState().equals("counting")) {
         terminal.progress("Counting", current.getChecked(), current.getTotal());
       } else {
-        terminal.progress("Order " + current.getId(), current.getChecked(), current.getTotal());
+        terminal.progress("Operation " + current.getId(), current.getChecked(), current.getTotal());
       }
       TimeUnit.MILLISECONDS.sleep(200); // Interval of the progress.
       current =
           client.queue(
               options.timeout(),
-              queue -> queue.getOrder(GetOrderRequest.newBuilder().setId(order.getId()).build()));
+              queue ->
+                  queue.getOperation(
+                      GetOperationRequest.newBuilder().setId(operation.getId()).build()));
     }
     terminal.clear();
     return current;
   }
 
-  private void preview(QueueOrder order) {
+  private void preview(QueueOperation operation) {
     out.println(
         "%,d %s%s"
             .formatted(
-                order.getMatching(),
-                order.getMatching() == 1 ? "delivery matches" : "deliveries match",
-                order.getInDelivery() == 0
+                operation.getMatching(),
+                operation.getMatching() == 1 ? "delivery matches" : "deliveries match",
+                operation.getInDelivery() == 0
                     ? ""
-                    : ", of which %,d are being attempted".formatted(order.getInDelivery())));
-    if (order.getMatching() > 0) {
-      out.println(ConsoleText.printable("  zones:   " + largest(order.getZonesList())));
-      out.println(ConsoleText.printable("  domains: " + largest(order.getDomainsList())));
+                    : ", of which %,d are being attempted".formatted(operation.getInDelivery())));
+    if (operation.getMatching() > 0) {
+      out.println(ConsoleText.printable("  zones:   " + largest(operation.getZonesList())));
+      out.println(ConsoleText.printable("  domains: " + largest(operation.getDomainsList())));
     }
   }
 
@@ -198,35 +204,38 @@ final class SelectionOrder {
     }
   }
 
-  private int end(QueueOrder order) {
+  private int end(QueueOperation operation) {
     if (options.json()) {
-      print(order);
+      print(operation);
     } else {
-      out.println(ConsoleText.printable(result(order)));
+      out.println(ConsoleText.printable(result(operation)));
     }
-    boolean complete = order.getState().equals("done") && order.getUnchanged() == 0;
-    return complete && order.getChanged() > 0 ? 0 : ExitStatus.FAILED;
+    boolean complete = operation.getState().equals("done") && operation.getUnchanged() == 0;
+    return complete && operation.getChanged() > 0 ? 0 : ExitStatus.FAILED;
   }
 
-  private static String result(QueueOrder order) {
+  private static String result(QueueOperation operation) {
     StringBuilder text = new StringBuilder();
-    text.append("%,d deliveries changed".formatted(order.getChanged()));
-    if (order.getUnchanged() > 0) {
-      text.append(", %,d had ended or no longer matched".formatted(order.getUnchanged()));
+    text.append("%,d deliveries changed".formatted(operation.getChanged()));
+    if (operation.getUnchanged() > 0) {
+      text.append(", %,d had ended or no longer matched".formatted(operation.getUnchanged()));
     }
-    if (order.getInDelivery() > 0 && order.getState().equals("done")) {
-      text.append(", %,d are still being attempted".formatted(order.getInDelivery()));
+    if (operation.getInDelivery() > 0 && operation.getState().equals("done")) {
+      text.append(", %,d are still being attempted".formatted(operation.getInDelivery()));
     }
-    if (!order.getState().equals("done")) {
-      text.append("; the order ").append(order.getId()).append(" is ").append(order.getState());
+    if (!operation.getState().equals("done")) {
+      text.append("; the operation ")
+          .append(operation.getId())
+          .append(" is ")
+          .append(operation.getState());
     }
-    return order.getError().isEmpty()
+    return operation.getError().isEmpty()
         ? text.toString()
-        : text.append(": ").append(order.getError()).toString();
+        : text.append(": ").append(operation.getError()).toString();
   }
 
-  private void print(QueueOrder order) {
-    out.println(ConsoleText.json(order));
+  private void print(QueueOperation operation) {
+    out.println(ConsoleText.json(operation));
   }
 
   private static String capitalized(String word) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
-class DrainOrdersTest {
+class DrainsTest {
   @TempDir private Path directory;
 
   private static boolean serves(QueueCluster cluster) {
@@ -30,7 +30,7 @@ class DrainOrdersTest {
     try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
       cluster.startAll();
       QueueCluster.await("the first assignment", () -> serves(cluster));
-      DrainOrders drains = cluster.queue("n1").drains();
+      Drains drains = cluster.queue("n1").drains();
       assertThatThrownBy(() -> drains.drain("n2", "ann", "test", false, true))
           .hasMessage("unknown node n2; the nodes are n1");
       assertThatThrownBy(() -> drains.drain("n1", "ann", "test", false, false))

@@ -11,23 +11,23 @@ import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.DeliveryOrders.Result;
+import io.mailraft.queue.operation.MessageOperations.Result;
 import java.io.IOException;
 
 /** Calls to change a delivery: DELETE /message/{id}/{seq} cancels it, PUT retries it now. */
-final class OrderEndpoints {
+final class DeliveryOperationEndpoints {
   private final QueueAccess access;
   private final boolean trusted;
 
-  OrderEndpoints(QueueAccess access, boolean trusted) {
+  DeliveryOperationEndpoints(QueueAccess access, boolean trusted) {
     this.access = access;
     this.trusted = trusted;
   }
 
   void cancel(HttpCall exchange) throws IOException, QueueException {
-    OpenMessage message = MessageLookup.findForOrder(exchange, access);
+    OpenMessage message = MessageLookup.findForOperation(exchange, access);
     String reason = "cancelled by " + ApiClient.of(exchange, trusted).describe();
-    Result result = access.orders(exchange).cancel(message.id(), seq(exchange), reason);
+    Result result = access.operations(exchange).cancel(message.id(), seq(exchange), reason);
     if (result == Result.CLAIMED) {
       throw new ApiException(
           HttpStatus.CONFLICT, "Claimed", "the delivery is being sent and cannot be cancelled");
@@ -36,7 +36,7 @@ final class OrderEndpoints {
   }
 
   void sendNow(HttpCall exchange) throws IOException, QueueException {
-    OpenMessage message = MessageLookup.findForOrder(exchange, access);
+    OpenMessage message = MessageLookup.findForOperation(exchange, access);
     if (!access.canRelease(exchange) && isHeld(exchange, message.id(), seq(exchange))) {
       throw new ApiException(
           HttpStatus.CONFLICT,
@@ -44,7 +44,7 @@ final class OrderEndpoints {
           "an operator holds the delivery; releasing it requires the right operate");
     }
     String reason = "sent now by " + ApiClient.of(exchange, trusted).describe();
-    respond(exchange, access.orders(exchange).sendNow(message.id(), seq(exchange), reason));
+    respond(exchange, access.operations(exchange).sendNow(message.id(), seq(exchange), reason));
   }
 
   private boolean isHeld(HttpCall exchange, MessageId id, int seq) throws ApiException {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Commands of operators on three nodes: suspended zones, held deliveries and removed zones. */
 @Tag("long")
-class ZoneOrdersTest {
+class OperatorCommandsTest {
   private static final String BULK = "X-Sending-Zone: bulk";
   private static RecordingSink owned;
   private static RecordingSink stuck;

@@ -3,7 +3,7 @@ package io.mailraft.ops.message;
 import picocli.CommandLine.Option;
 
 /** Options of the commands that can change many deliveries. */
-final class OrderConfirmation {
+final class ConfirmationOptions {
   @Option(names = "--dry-run", description = "Shows which deliveries match, and changes nothing.")
   private boolean dryRun;
 

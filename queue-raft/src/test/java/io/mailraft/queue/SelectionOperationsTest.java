@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
@@ -16,8 +16,8 @@ import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.selection.DeliverySelection;
-import io.mailraft.queue.selection.QueueOrders;
 import io.mailraft.queue.selection.SelectionList;
+import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import io.mailraft.queue.shard.row.SubjectWords;
 import io.mailraft.queue.submit.Upload;
@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Orders on selections, and lists of selected deliveries, on one node with two shards. */
+/** Operations on selections, and lists of selected deliveries, on one node with two shards. */
 @Tag("slow")
-class SelectionOrdersTest {
+class SelectionOperationsTest {
   private static QueueCluster cluster;
   private static Queue queue;
 
@@ -84,8 +84,9 @@ class SelectionOrdersTest {
     }
   }
 
-  private static CreateOrderRequest.Builder order(String action, Selection.Builder selection) {
-    return CreateOrderRequest.newBuilder()
+  private static CreateOperationRequest.Builder operation(
+      String action, Selection.Builder selection) {
+    return CreateOperationRequest.newBuilder()
         .setAction(action)
         .setSelection(selection)
         .setAuthor("ann")
@@ -97,16 +98,17 @@ class SelectionOrdersTest {
     return Selection.newBuilder().addTags(tag);
   }
 
-  private static QueueOrder await(QueueOrders orders, QueueOrder order, String state) {
+  private static QueueOperation await(
+      SelectionOperations operations, QueueOperation operation, String state) {
     QueueCluster.await(
-        state + " order, but " + orders.find(order.getId()),
-        () -> orders.find(order.getId()).orElseThrow().getState().equals(state));
-    return orders.find(order.getId()).orElseThrow();
+        state + " operation, but " + operations.find(operation.getId()),
+        () -> operations.find(operation.getId()).orElseThrow().getState().equals(state));
+    return operations.find(operation.getId()).orElseThrow();
   }
 
-  private static QueueOrder run(CreateOrderRequest.Builder request) throws Exception {
-    QueueOrders orders = queue.selectionOrders();
-    return await(orders, orders.create(request.build()), "done");
+  private static QueueOperation run(CreateOperationRequest.Builder request) throws Exception {
+    SelectionOperations operations = queue.selectionOperations();
+    return await(operations, operations.create(request.build()), "done");
   }
 
   private static List<StoredDelivery> deliveries(MessageId id) {
@@ -121,10 +123,10 @@ class SelectionOrdersTest {
 
   @Test
   void deliveries_are_held_released_moved_and_cancelled() throws Exception {
-    MessageId id = submit("spring", "orders", 30);
-    MessageId other = submit("autumn", "orders", 3);
+    MessageId id = submit("spring", "operations", 30);
+    MessageId other = submit("autumn", "operations", 3);
 
-    QueueOrder held = run(order("hold", tag("spring")));
+    QueueOperation held = run(operation("hold", tag("spring")));
     assertThat(held.getMatching()).isEqualTo(30);
     assertThat(held.getChanged()).isEqualTo(30);
     assertThat(held.getUnchanged()).isZero();
@@ -137,18 +139,18 @@ class SelectionOrdersTest {
               assertThat(row.getHeldReason()).isEqualTo("held by ann: a test");
             });
 
-    assertThat(run(order("move", tag("spring")).setZone("backup")).getChanged()).isEqualTo(30);
+    assertThat(run(operation("move", tag("spring")).setZone("backup")).getChanged()).isEqualTo(30);
     assertThat(deliveries(id))
         .extracting(StoredDelivery::getZone, StoredDelivery::getState)
         .containsOnly(tuple("backup", DeliveryState.HELD));
     assertThat(queue.browser().zone("backup").held()).isEqualTo(30);
 
     Selection.Builder backup = Selection.newBuilder().addZones("backup");
-    assertThat(run(order("release", backup)).getChanged()).isEqualTo(30);
+    assertThat(run(operation("release", backup)).getChanged()).isEqualTo(30);
     awaitState(id, DeliveryState.QUEUED);
 
-    QueueOrder cancelled =
-        run(order("cancel", Selection.newBuilder().addDomains("spring.example")));
+    QueueOperation cancelled =
+        run(operation("cancel", Selection.newBuilder().addDomains("spring.example")));
     assertThat(cancelled.getChanged()).isEqualTo(30);
     assertThat(deliveries(id))
         .extracting(StoredDelivery::getReply)
@@ -156,43 +158,48 @@ class SelectionOrdersTest {
     assertThat(deliveries(other))
         .extracting(StoredDelivery::getState)
         .containsOnly(DeliveryState.QUEUED);
-    assertThat(run(order("cancel", tag("spring"))).getMatching()).isZero();
+    assertThat(run(operation("cancel", tag("spring"))).getMatching()).isZero();
   }
 
   @Test
-  void an_order_reaches_claimed_deliveries_and_no_later_mail() throws Exception {
+  void an_operation_reaches_claimed_deliveries_and_no_later_mail() throws Exception {
     MessageId claimed = submit("claimed", QueueCluster.ZONE, 5);
     QueueCluster.await("claims", () -> queue.browser().zone(QueueCluster.ZONE).claimed() == 5);
-    QueueOrders orders = queue.selectionOrders();
-    QueueOrder ready =
+    SelectionOperations operations = queue.selectionOperations();
+    QueueOperation ready =
         await(
-            orders, orders.create(order("cancel", tag("claimed")).setRun(false).build()), "ready");
+            operations,
+            operations.create(operation("cancel", tag("claimed")).setRun(false).build()),
+            "ready");
     assertThat(ready.getInDelivery()).isEqualTo(5);
-    MessageId later = submit("claimed", "orders", 2);
+    MessageId later = submit("claimed", "operations", 2);
 
-    assertThat(orders.run(ready.getId())).isPresent();
-    QueueOrder done = await(orders, ready, "done");
+    assertThat(operations.run(ready.getId())).isPresent();
+    QueueOperation done = await(operations, ready, "done");
     assertThat(done.getChanged()).isEqualTo(5);
     assertThat(done.getInDelivery()).isZero();
     awaitState(claimed, DeliveryState.END_CANCELLED);
     assertThat(deliveries(later))
         .extracting(StoredDelivery::getState)
         .containsOnly(DeliveryState.QUEUED);
-    assertThatThrownBy(() -> orders.stop(ready.getId()))
+    assertThatThrownBy(() -> operations.stop(ready.getId()))
         .isInstanceOf(QueueException.class)
         .hasMessageContaining("is done");
   }
 
   @Test
-  void the_results_of_an_order_add_up_to_the_matches() throws Exception {
-    submit("sums", "orders", 10);
-    QueueOrders orders = queue.selectionOrders();
-    QueueOrder ready =
-        await(orders, orders.create(order("cancel", tag("sums")).setRun(false).build()), "ready");
+  void the_results_of_an_operation_add_up_to_the_matches() throws Exception {
+    submit("sums", "operations", 10);
+    SelectionOperations operations = queue.selectionOperations();
+    QueueOperation ready =
+        await(
+            operations,
+            operations.create(operation("cancel", tag("sums")).setRun(false).build()),
+            "ready");
     assertThat(ready.getMatching()).isEqualTo(10);
-    run(order("cancel", Selection.newBuilder().addRecipients("r1@sums.example")));
-    assertThat(orders.run(ready.getId())).isPresent();
-    QueueOrder done = await(orders, ready, "done");
+    run(operation("cancel", Selection.newBuilder().addRecipients("r1@sums.example")));
+    assertThat(operations.run(ready.getId())).isPresent();
+    QueueOperation done = await(operations, ready, "done");
     assertThat(done.getChanged()).isEqualTo(9);
     assertThat(done.getUnchanged()).isEqualTo(1);
   }
@@ -209,13 +216,13 @@ class SelectionOrdersTest {
   }
 
   @Test
-  void an_order_on_a_tag_counts_who_has_the_message_already() throws Exception {
+  void an_operation_on_a_tag_counts_who_has_the_message_already() throws Exception {
     MessageId sent = submit("campaign", QueueCluster.ZONE, 4);
     cluster.sink("n1").manner(Sink.Manner.DELIVER);
     awaitState(sent, DeliveryState.END_DELIVERED);
     cluster.sink("n1").manner(Sink.Manner.HOLD);
-    submit("campaign", "orders", 3);
-    QueueOrder cancelled = run(order("cancel", tag("campaign")));
+    submit("campaign", "operations", 3);
+    QueueOperation cancelled = run(operation("cancel", tag("campaign")));
     assertThat(cancelled.getDelivered()).isEqualTo(4);
     assertThat(cancelled.getChanged()).isEqualTo(3);
     assertThat(list(tag("campaign").addStates("delivered").build(), 10)).hasSize(4);
@@ -223,8 +230,8 @@ class SelectionOrdersTest {
 
   @Test
   void bounced_mail_has_a_notification_for_its_sender() throws Exception {
-    MessageId id = submit("bounced", "orders", 2);
-    run(order("bounce", tag("bounced")).setText("We do not send this."));
+    MessageId id = submit("bounced", "operations", 2);
+    run(operation("bounce", tag("bounced")).setText("We do not send this."));
     assertThat(deliveries(id))
         .allSatisfy(
             row -> {
@@ -237,14 +244,14 @@ class SelectionOrdersTest {
         .filteredOn(event -> event.what().getKind() == EventKind.EVENT_BOUNCED)
         .hasSize(2)
         .allSatisfy(
-            event -> assertThat(event.what().getOrder()).isEqualTo("bounced by ann: a test"));
+            event -> assertThat(event.what().getOperation()).isEqualTo("bounced by ann: a test"));
   }
 
   @Test
   void lists_are_paged_in_the_order_of_acceptance() throws Exception {
     List<MessageId> ids = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
-      ids.add(submit("listed", "orders", 3));
+      ids.add(submit("listed", "operations", 3));
     }
     List<Selection> selections =
         List.of(
@@ -293,34 +300,37 @@ class SelectionOrdersTest {
   }
 
   @Test
-  void i13_ended_orders_with_large_selections_displace_the_oldest_ones() throws Exception {
+  void i13_ended_operations_with_large_selections_displace_the_oldest_ones() throws Exception {
     Selection.Builder large = Selection.newBuilder();
     IntStream.range(0, 250).forEach(i -> large.addTags(i + "x".repeat(990)));
     List<String> ids = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
-      ids.add(run(order("hold", large)).getId());
+      ids.add(run(operation("hold", large)).getId());
     }
-    QueueOrders orders = queue.selectionOrders();
-    QueueCluster.await("deletion of the first order", () -> orders.find(ids.getFirst()).isEmpty());
-    assertThat(orders.find(ids.getLast())).isPresent();
+    SelectionOperations operations = queue.selectionOperations();
+    QueueCluster.await(
+        "deletion of the first operation", () -> operations.find(ids.getFirst()).isEmpty());
+    assertThat(operations.find(ids.getLast())).isPresent();
   }
 
   @Test
-  void invalid_orders_are_rejected_with_the_field() {
-    QueueOrders orders = queue.selectionOrders();
-    record Case(CreateOrderRequest.Builder request, String message) {}
+  void invalid_operations_are_rejected_with_the_field() {
+    SelectionOperations operations = queue.selectionOperations();
+    record Case(CreateOperationRequest.Builder request, String message) {}
     for (Case one :
         List.of(
-            new Case(order("cancel", Selection.newBuilder()), "selection: at least one"),
-            new Case(order("delete", tag("x")), "action: unknown value 'delete'"),
-            new Case(order("move", tag("x")), "zone: the new zone is required"),
-            new Case(order("bounce", tag("x")), "text: the reason"),
-            new Case(order("hold", tag("x")).setNotify(true), "notify: only possible"),
-            new Case(order("hold", tag("x").addStates("delivered")), "states: the order needs"),
-            new Case(order("hold", tag("x").setOlderThan("long")), "older_than: "),
-            new Case(order("hold", tag("x").addSources("a b")), "sources: 'a b' is neither an IP"),
-            new Case(order("hold", tag("x").addMessages("x")), "messages: 'x' is not"))) {
-      assertThatThrownBy(() -> orders.create(one.request().build()))
+            new Case(operation("cancel", Selection.newBuilder()), "selection: at least one"),
+            new Case(operation("delete", tag("x")), "action: unknown value 'delete'"),
+            new Case(operation("move", tag("x")), "zone: the new zone is required"),
+            new Case(operation("bounce", tag("x")), "text: the reason"),
+            new Case(operation("hold", tag("x")).setNotify(true), "notify: only possible"),
+            new Case(
+                operation("hold", tag("x").addStates("delivered")), "states: the operation needs"),
+            new Case(operation("hold", tag("x").setOlderThan("long")), "older_than: "),
+            new Case(
+                operation("hold", tag("x").addSources("a b")), "sources: 'a b' is neither an IP"),
+            new Case(operation("hold", tag("x").addMessages("x")), "messages: 'x' is not"))) {
+      assertThatThrownBy(() -> operations.create(one.request().build()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith(one.message());
     }

@@ -10,17 +10,18 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Common options of the commands that change deliveries or zones. */
-public final class OrderOptions {
+public final class AuthorOptions {
   @Option(
       names = "--reason",
       paramLabel = "TEXT",
-      description = "Required: reason, stored with the order and shown by \"why\" and \"status\".")
+      description =
+          "Required: reason, stored with the operation and shown by \"why\" and \"status\".")
   private Optional<String> reason = Optional.empty();
 
   @Option(
       names = "--author",
       paramLabel = "NAME",
-      description = "Author, stored with the order (default: USER@HOST).")
+      description = "Author, stored with the operation (default: USER@HOST).")
   private Optional<String> author = Optional.empty();
 
   @Spec(Spec.Target.MIXEE)

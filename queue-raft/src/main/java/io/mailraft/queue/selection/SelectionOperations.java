@@ -1,11 +1,11 @@
 package io.mailraft.queue.selection;
 
-import io.mailraft.api.admin.CreateOrderRequest;
-import io.mailraft.api.admin.QueueOrder;
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.Selection;
-import io.mailraft.api.log.OrderDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.orders.StoredOrder;
+import io.mailraft.api.operations.StoredOperation;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.SuspensionTarget;
@@ -26,26 +26,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Orders of operators on selections of deliveries. They are replicated, and the leader of the
+ * Operations of operators on selections of deliveries. They are replicated, and the leader of the
  * control group runs them in the background (I10). Thread-safe. Changes block until they are
  * committed.
  *
- * <p>An order concerns the messages that were accepted before it, which the log index of each shard
- * determines.
+ * <p>An operation concerns the messages that were accepted before it, which the log index of each
+ * shard determines.
  */
-public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable {
-  /** Maximum number of orders that have not ended. */
+public final class SelectionOperations implements KeyValueTable.Listener, AutoCloseable {
+  /** Maximum number of operations that have not ended. */
   public static final int OPEN_MAX = 20;
 
-  /** Maximum number of ended orders that are kept. */
+  /** Maximum number of ended operations that are kept. */
   private static final int ENDED_MAX = 500;
 
-  /** Maximum size of the ended orders that are kept. Reviews and lists read all of them. */
+  /** Maximum size of the ended operations that are kept. Reviews and lists read all of them. */
   private static final long ENDED_BYTES_MAX = 2 << 20;
 
   private static final Duration ENDED_KEPT = Duration.ofDays(7);
 
-  /** Time after which an order that nobody has started is stopped. */
+  /** Time after which an operation that nobody has started is stopped. */
   private static final Duration READY_MAX = Duration.ofMinutes(15);
 
   /**
@@ -53,12 +53,12 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
    */
   private static final Duration RESUMED_SPREAD = Duration.ofMinutes(10);
 
-  /** Interval of the search for orders without a task, if no entry has changed. */
+  /** Interval of the search for operations without a task, if no entry has changed. */
   private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(10);
 
-  private static final Logger LOG = LoggerFactory.getLogger(QueueOrders.class);
+  private static final Logger LOG = LoggerFactory.getLogger(SelectionOperations.class);
 
-  private final OrderStore store;
+  private final OperationStore store;
   private final KeyValueStore entries;
   private final List<RaftGroupHandle> shards;
   private final ShardProposer proposer;
@@ -73,17 +73,17 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
   /**
    * @param shards groups of the shards on this node; can grow
    */
-  public QueueOrders(
+  public SelectionOperations(
       KeyValueStore entries,
       List<RaftGroupHandle> shards,
       ShardProposer proposer,
       InstantSource clock) {
-    this.store = new OrderStore(entries);
+    this.store = new OperationStore(entries);
     this.entries = entries;
     this.shards = shards;
     this.proposer = proposer;
     this.clock = clock;
-    entries.onChange(OrderStore.NAMESPACE, this);
+    entries.onChange(OperationStore.NAMESPACE, this);
   }
 
   @Override
@@ -97,48 +97,51 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
   }
 
   /**
-   * Creates an order. Its deliveries are counted in the background.
+   * Creates an operation. Its deliveries are counted in the background.
    *
    * @param request complete request with its author
    * @throws IllegalArgumentException if the request is invalid; the message names the field
-   * @throws QueueException with {@code OVER_QUOTA} if too many orders are open; otherwise if no
-   *     majority commits the order in time, or a node is too old
+   * @throws QueueException with {@code OVER_QUOTA} if too many operations are open; otherwise if no
+   *     majority commits the operation in time, or a node is too old
    */
-  public QueueOrder create(CreateOrderRequest request) throws QueueException {
+  public QueueOperation create(CreateOperationRequest request) throws QueueException {
     return create(request, Duration.ZERO);
   }
 
-  private QueueOrder create(CreateOrderRequest request, Duration spread) throws QueueException {
+  private QueueOperation create(CreateOperationRequest request, Duration spread)
+      throws QueueException {
     check(request);
-    long open = store.all().stream().filter(order -> !OrderState.of(order).ended()).count();
+    long open =
+        store.all().stream().filter(operation -> !OperationState.of(operation).ended()).count();
     if (open >= OPEN_MAX) {
       throw new QueueException(
           Reason.OVER_QUOTA,
-          open + " orders are open, which is the limit; wait for one of them, or stop it");
+          open + " operations are open, which is the limit; wait for one of them, or stop it");
     }
-    StoredOrder.Builder order = StoredOrder.newBuilder().setSpreadMillis(spread.toMillis());
+    StoredOperation.Builder operation =
+        StoredOperation.newBuilder().setSpreadMillis(spread.toMillis());
     for (int shard = 0; shard < shards.size(); shard++) {
       // A record without deliveries gets the log index that separates older from newer messages. It
-      // also proves that all nodes support the order.
-      OrderDeliveries none = OrderAction.of(request.getAction()).record(request).build();
-      order.addLastIndexes(
-          proposer.decide(shard, Record.newBuilder().setOrder(none).build()).index());
+      // also proves that all nodes support the operation.
+      DeliveryOperation none = OperationAction.of(request.getAction()).record(request).build();
+      operation.addLastIndexes(
+          proposer.decide(shard, Record.newBuilder().setOperation(none).build()).index());
     }
     long now = clock.millis();
-    order
-        .getOrderBuilder()
+    operation
+        .getOperationBuilder()
         .setId(newId(now))
         .setRequest(request)
-        .setState(OrderState.COUNTING.text())
+        .setState(OperationState.COUNTING.text())
         .setCreatedMillis(now);
-    store.put(order.build());
+    store.put(operation.build());
     LOG.info(
-        "order on a selection created id={} action={} author=\"{}\" reason=\"{}\"",
-        order.getOrder().getId(),
+        "operation on a selection created id={} action={} author=\"{}\" reason=\"{}\"",
+        operation.getOperation().getId(),
         request.getAction(),
         request.getAuthor(),
         request.getReason());
-    return order.getOrder();
+    return operation.getOperation();
   }
 
   /** Returns an id that sorts by time. */
@@ -147,99 +150,100 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
         + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong(), 5);
   }
 
-  private void check(CreateOrderRequest request) {
-    OrderAction action = OrderAction.of(request.getAction());
+  private void check(CreateOperationRequest request) {
+    OperationAction action = OperationAction.of(request.getAction());
     DeliverySelection selection = DeliverySelection.of(request.getSelection(), clock.millis());
-    boolean harmless = action == OrderAction.RELEASE || action == OrderAction.RETRY;
+    boolean harmless = action == OperationAction.RELEASE || action == OperationAction.RETRY;
     if (!harmless && request.getSelection().equals(Selection.getDefaultInstance())) {
       throw new IllegalArgumentException(
           "selection: at least one condition is required to " + request.getAction() + " mail");
     }
     if (selection.includesEnded()) {
       throw new IllegalArgumentException(
-          "states: the order needs open deliveries: queued, claimed, deferred or held");
+          "states: the operation needs open deliveries: queued, claimed, deferred or held");
     }
-    if ((action == OrderAction.MOVE) == request.getZone().isEmpty()) {
+    if ((action == OperationAction.MOVE) == request.getZone().isEmpty()) {
       throw new IllegalArgumentException(
-          action == OrderAction.MOVE
+          action == OperationAction.MOVE
               ? "zone: the new zone is required"
               : "zone: only \"move\" has a new zone; use selection.zones to select mail");
     }
-    if ((action == OrderAction.BOUNCE) == request.getText().isEmpty()) {
+    if ((action == OperationAction.BOUNCE) == request.getText().isEmpty()) {
       throw new IllegalArgumentException(
-          action == OrderAction.BOUNCE
+          action == OperationAction.BOUNCE
               ? "text: the reason for the senders is required"
               : "text: only \"bounce\" has a text for the senders");
     }
-    if (request.getNotify() && action != OrderAction.CANCEL) {
+    if (request.getNotify() && action != OperationAction.CANCEL) {
       throw new IllegalArgumentException("notify: only possible for \"cancel\"");
     }
   }
 
-  /** Returns an order as applied by this node. */
-  public Optional<QueueOrder> find(String id) {
-    return store.find(id).map(StoredOrder::getOrder);
+  /** Returns an operation as applied by this node. */
+  public Optional<QueueOperation> find(String id) {
+    return store.find(id).map(StoredOperation::getOperation);
   }
 
-  /** Returns the orders of the last seven days, newest first. */
-  public List<QueueOrder> all() {
-    return store.all().reversed().stream().map(StoredOrder::getOrder).toList();
+  /** Returns the operations of the last seven days, newest first. */
+  public List<QueueOperation> all() {
+    return store.all().reversed().stream().map(StoredOperation::getOperation).toList();
   }
 
   /**
-   * Runs an order whose deliveries are counted. Has no effect if the order is running already.
+   * Runs an operation whose deliveries are counted. Has no effect if the operation is running
+   * already.
    *
-   * @return empty if there is no such order
-   * @throws QueueException with {@code INVALID} if the order is in another state
+   * @return empty if there is no such operation
+   * @throws QueueException with {@code INVALID} if the operation is in another state
    */
-  public Optional<QueueOrder> run(String id) throws QueueException {
+  public Optional<QueueOperation> run(String id) throws QueueException {
     long now = clock.millis();
-    Optional<StoredOrder> order =
+    Optional<StoredOperation> operation =
         store.update(
             id,
             current -> {
-              if (OrderState.of(current) != OrderState.READY) {
+              if (OperationState.of(current) != OperationState.READY) {
                 return current;
               }
-              StoredOrder.Builder running = current.toBuilder().setRunMillis(now);
-              running.getOrderBuilder().setState(OrderState.RUNNING.text());
-              running.getOrderBuilder().getRequestBuilder().setRun(true);
+              StoredOperation.Builder running = current.toBuilder().setRunMillis(now);
+              running.getOperationBuilder().setState(OperationState.RUNNING.text());
+              running.getOperationBuilder().getRequestBuilder().setRun(true);
               return running.build();
             });
-    return expect(order, OrderState.RUNNING, OrderState.DONE);
+    return expect(operation, OperationState.RUNNING, OperationState.DONE);
   }
 
   /**
-   * Stops an order. Has no effect if the order is stopped already.
+   * Stops an operation. Has no effect if the operation is stopped already.
    *
-   * @return empty if there is no such order
-   * @throws QueueException with {@code INVALID} if the order has ended
+   * @return empty if there is no such operation
+   * @throws QueueException with {@code INVALID} if the operation has ended
    */
-  public Optional<QueueOrder> stop(String id) throws QueueException {
-    return expect(store.update(id, current -> stopped(current, "")), OrderState.STOPPED);
+  public Optional<QueueOperation> stop(String id) throws QueueException {
+    return expect(store.update(id, current -> stopped(current, "")), OperationState.STOPPED);
   }
 
-  private StoredOrder stopped(StoredOrder current, String why) {
-    if (OrderState.of(current).ended()) {
+  private StoredOperation stopped(StoredOperation current, String why) {
+    if (OperationState.of(current).ended()) {
       return current;
     }
-    StoredOrder.Builder stopped = current.toBuilder();
+    StoredOperation.Builder stopped = current.toBuilder();
     stopped
-        .getOrderBuilder()
-        .setState(OrderState.STOPPED.text())
+        .getOperationBuilder()
+        .setState(OperationState.STOPPED.text())
         .setEndedMillis(clock.millis())
         .setError(why);
     return stopped.build();
   }
 
-  private static Optional<QueueOrder> expect(Optional<StoredOrder> order, OrderState... states)
-      throws QueueException {
-    if (order.isPresent() && !List.of(states).contains(OrderState.of(order.get()))) {
-      QueueOrder found = order.get().getOrder();
+  private static Optional<QueueOperation> expect(
+      Optional<StoredOperation> operation, OperationState... states) throws QueueException {
+    if (operation.isPresent() && !List.of(states).contains(OperationState.of(operation.get()))) {
+      QueueOperation found = operation.get().getOperation();
       throw new QueueException(
-          Reason.INVALID, "order " + found.getId() + " is " + found.getState());
+          Reason.INVALID, "operation " + found.getId() + " is " + found.getState());
     }
-    return order.map(StoredOrder::getOrder);
+    return operation.map(StoredOperation::getOperation);
   }
 
   /**
@@ -261,7 +265,7 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
     try {
       var _ =
           create(
-              CreateOrderRequest.newBuilder()
+              CreateOperationRequest.newBuilder()
                   .setAction("retry")
                   .setSelection(selection)
                   .setAuthor(author)
@@ -283,7 +287,7 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
     try {
       var _ =
           create(
-              CreateOrderRequest.newBuilder()
+              CreateOperationRequest.newBuilder()
                   .setAction("move")
                   .setSelection(Selection.newBuilder().addAllZones(removedZones).addStates("held"))
                   .setZone(zone)
@@ -300,7 +304,7 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
   }
 
   /**
-   * Starts the tasks of orders that need one, if this node leads the control group. Called
+   * Starts the tasks of operations that need one, if this node leads the control group. Called
    * periodically; does not block.
    */
   public void reviewIfLeading() {
@@ -319,14 +323,14 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
     }
     reviewedNanos = System.nanoTime();
     Thread.ofVirtual()
-        .name("queue-orders")
+        .name("queue-operations")
         .start(
             () -> {
               try {
                 review();
               } catch (QueueException | RuntimeException e) {
                 if (!closed) {
-                  LOG.warn("cannot review orders on selections, retrying: {}", e.getMessage());
+                  LOG.warn("cannot review operations on selections, retrying: {}", e.getMessage());
                 }
               } finally {
                 reviewing.set(false);
@@ -336,24 +340,25 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
 
   private void review() throws QueueException {
     long now = clock.millis();
-    List<StoredOrder> all = store.all();
-    List<StoredOrder> kept = all.stream().filter(order -> OrderState.of(order).ended()).toList();
+    List<StoredOperation> all = store.all();
+    List<StoredOperation> kept =
+        all.stream().filter(operation -> OperationState.of(operation).ended()).toList();
     long ended = kept.size();
-    long endedBytes = kept.stream().mapToLong(StoredOrder::getSerializedSize).sum();
-    for (StoredOrder order : all) {
-      String id = order.getOrder().getId();
-      OrderState state = OrderState.of(order);
+    long endedBytes = kept.stream().mapToLong(StoredOperation::getSerializedSize).sum();
+    for (StoredOperation operation : all) {
+      String id = operation.getOperation().getId();
+      OperationState state = OperationState.of(operation);
       if (state.ended()) {
         if (ended > ENDED_MAX
             || endedBytes > ENDED_BYTES_MAX
-            || now - order.getOrder().getEndedMillis() > ENDED_KEPT.toMillis()) {
+            || now - operation.getOperation().getEndedMillis() > ENDED_KEPT.toMillis()) {
           store.delete(id);
           ended--;
-          endedBytes -= order.getSerializedSize();
+          endedBytes -= operation.getSerializedSize();
         }
       } else if (state.active()) {
         start(id);
-      } else if (now - order.getOrder().getCreatedMillis() > READY_MAX.toMillis()) {
+      } else if (now - operation.getOperation().getCreatedMillis() > READY_MAX.toMillis()) {
         String why = "not started within " + Durations.format(READY_MAX);
         var _ = store.update(id, current -> stopped(current, why));
       }
@@ -364,10 +369,11 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
     if (!tasks.add(id)) {
       return;
     }
-    OrderTask task =
-        new OrderTask(id, store, shards, proposer, pace, () -> entries.leading() && !closed, clock);
+    OperationTask task =
+        new OperationTask(
+            id, store, shards, proposer, pace, () -> entries.leading() && !closed, clock);
     Thread.ofVirtual()
-        .name("queue-order-" + id)
+        .name("queue-operation-" + id)
         .start(
             () -> {
               try {
@@ -376,7 +382,7 @@ public final class QueueOrders implements KeyValueTable.Listener, AutoCloseable 
                 Thread.currentThread().interrupt();
               } catch (RuntimeException e) {
                 if (!closed) {
-                  LOG.error("order on a selection failed id={}", id, e);
+                  LOG.error("operation on a selection failed id={}", id, e);
                   task.fail("internal error: " + e.getMessage());
                 }
               } finally {
