@@ -74,6 +74,8 @@
     <junit.version>6.0.3</junit.version>
     <logback.version>1.5.38</logback.version>
     <micrometer.version>1.16.7</micrometer.version>
+    <!-- The version that jDKIM uses. -->
+    <mime4j.version>0.8.12</mime4j.version>
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
@@ -500,6 +502,11 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.james</groupId>
+        <artifactId>apache-mime4j-core</artifactId>
+        <version>${mime4j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.james.jdkim</groupId>
