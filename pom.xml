@@ -708,10 +708,7 @@
               <version>${nullaway.version}</version>
             </path>
           </annotationProcessorPaths>
-          <compilerArgument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config @${maven.multiModuleProjectDirectory}/.mvn/errorprone-warnings.config</compilerArgument>
-          <!-- In tests, Error Prone looks only for ignored results, like an assertThat without an assertion, and runs the cheap checks of
-               the file. All checks would take longer than the compiler itself. -->
-          <testCompilerArgument>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:CheckReturnValue:ERROR -Xep:ReturnValueIgnored:ERROR @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config -Xep:NullAway:OFF</testCompilerArgument>
+          <compilerArgument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</compilerArgument>
           <compilerArgs>
             <!-- processing: no processor claims our annotations; requires-*: libraries name no stable modules;
                  classfile: libraries refer to annotations that they do not ship. -->
@@ -767,7 +764,6 @@
             <configuration>
               <annotationProcessorPaths combine.self="override" />
               <compilerArgument combine.self="override" />
-              <testCompilerArgument combine.self="override" />
               <compilerArgs combine.self="override">
                 <arg>-proc:none</arg>
               </compilerArgs>

@@ -78,7 +78,6 @@
           <!-- The code here is generated: no lint, no Error Prone. -->
           <annotationProcessorPaths combine.self="override" />
           <compilerArgument combine.self="override" />
-          <testCompilerArgument combine.self="override" />
           <compilerArgs combine.self="override">
             <arg>-Xlint:none</arg>
           </compilerArgs>

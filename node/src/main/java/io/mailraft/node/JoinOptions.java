@@ -57,6 +57,7 @@ record JoinOptions(
    *
    * @throws IllegalArgumentException if there is none
    */
+  @SuppressWarnings("SystemConsoleNull") // Since JDK 25, it is null again without a terminal.
   String readToken() throws IOException {
     String token;
     Console console = System.console();

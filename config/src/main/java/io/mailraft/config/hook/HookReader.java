@@ -30,6 +30,8 @@ public final class HookReader {
   private HookReader() {}
 
   /**
+   * Reads the section {@code hooks}.
+   *
    * @param zones names of the zones of the document
    */
   public static HookSettings read(YamlSection section, Set<String> zones) {

@@ -43,6 +43,8 @@ public final class WebhookReader {
   private WebhookReader() {}
 
   /**
+   * Reads the section {@code webhooks}.
+   *
    * @param zones names of the zones of the document
    */
   public static Webhooks read(YamlSection section, Set<String> zones) {

@@ -60,6 +60,8 @@ public final class RewritingReader {
   }
 
   /**
+   * Reads the section {@code rewriting}.
+   *
    * @param zones names of the zones of the document
    */
   public static Rewriting read(YamlSection section, Set<String> zones) {

@@ -110,10 +110,8 @@ public final class ReadTurns extends ChannelInboundHandlerAdapter {
     @Override
     public MaxMessageHandle newHandle() {
       return new MaxMessageHandle() {
-        /**
-         * Reads next to nothing while input waits. Reading cannot be suspended, because the server
-         * uses that switch for its own flow control.
-         */
+        // Reads next to nothing while input waits. Reading cannot be suspended, because the server
+        // uses that switch for its own flow control.
         @Override
         public int guess() {
           return handlers.stream().anyMatch(handler -> handler.waiting.isReadable())
