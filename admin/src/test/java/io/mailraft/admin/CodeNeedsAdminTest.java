@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -112,6 +113,10 @@ final class CodeNeedsAdminTest {
     assertThat(found).as("add new readers to READERS").isEqualTo(READERS.keySet());
     Map<String, MethodDescriptorProto> methods = methods();
     assertThat(READERS.values().stream().flatMap(List::stream))
-        .allSatisfy(name -> assertThat(role(methods.get(name))).as(name).isEqualTo(Role.ADMIN));
+        .allSatisfy(
+            name ->
+                assertThat(role(Objects.requireNonNull(methods.get(name), name)))
+                    .as(name)
+                    .isEqualTo(Role.ADMIN));
   }
 }

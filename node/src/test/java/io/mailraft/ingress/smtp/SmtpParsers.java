@@ -23,6 +23,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -84,7 +85,8 @@ public final class SmtpParsers {
     try (Socket socket = new Socket()) {
       SmtpSession session = new SmtpSession(context, channel(socket, input, replies), connection);
       while (session.awaitCommand().length > 0) {
-        commands.get(session.line().verb().name()).run(session, session.line().argument());
+        Objects.requireNonNull(commands.get(session.line().verb().name()))
+            .run(session, session.line().argument());
       }
       session.endTransaction();
     }

@@ -441,8 +441,9 @@ class AccountsTest extends SendApiCase {
     add(account("inventive"), Role.OPERATE);
     String login = "Bearer " + addKey("inventive").getSecret();
     for (String action : List.of("remove account", "x".repeat(100_000))) {
-      String operation = "{\"action\": \"%s\", \"run\": true, \"reason\": \"invented\"}";
-      assertThat(post("operations", operation.formatted(action), login)).isEqualTo(400);
+      String operation =
+          "{\"action\": \"%s\", \"run\": true, \"reason\": \"invented\"}".formatted(action);
+      assertThat(post("operations", operation, login)).isEqualTo(400);
     }
     await("the failed calls in the audit log", () -> audit("invented").size() == 2);
     for (AuditEntry entry : audit("invented")) {

@@ -83,9 +83,9 @@ final class ForgedAddressesTest {
   /** Returns a valid address from another implementation. */
   private static String address(String local, int hashChars) {
     String program =
-        "print Mail::SRS->new(Secret => 'tops3cr3t', HashLength => %d)->forward('%s@example.org', 'srs.example.com')";
-    return run(List.of("perl", "-MMail::SRS", "-e", program.formatted(hashChars, local)))
-        .getFirst();
+        "print Mail::SRS->new(Secret => 'tops3cr3t', HashLength => %d)->forward('%s@example.org', 'srs.example.com')"
+            .formatted(hashChars, local);
+    return run(List.of("perl", "-MMail::SRS", "-e", program)).getFirst();
   }
 
   private List<String> session(String client, boolean sends, List<String> recipients) {

@@ -185,7 +185,7 @@ class HttpServersTest {
                                             _ ->
                                                 com.linecorp.armeria.common.HttpResponse.of(
                                                     200)))));
-        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+        Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       String head = "POST /upload HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000\r\n\r\n";
       socket
@@ -285,7 +285,7 @@ class HttpServersTest {
                 routes ->
                     routes.childChannelPipelineCustomizer(
                         pipeline -> pipeline.addFirst(new TurnMeter())));
-        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+        Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       try {
         // Empty lines before a request are ignored.
         socket.getOutputStream().write("\r\n".repeat(25_000).getBytes(StandardCharsets.US_ASCII));
@@ -333,7 +333,7 @@ class HttpServersTest {
                     }))) {
       try {
         for (int i = 0; i < connections; i++) {
-          sockets.add(new Socket(LOOPBACK, servers.httpPort()));
+          sockets.add(new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()));
         }
         Await.until(TIMEOUT, "all are connected", () -> servers.clients().count() == connections);
         holdEventLoops(sent);
@@ -371,7 +371,7 @@ class HttpServersTest {
         assertThat(status(servers, "/healthz")).isEqualTo(200);
         holdEventLoops(counted);
         for (int i = 0; i < connections; i++) {
-          sockets.add(new Socket(LOOPBACK, servers.httpPort()));
+          sockets.add(new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()));
         }
         for (int turn = 0; turn < connections; turn++) {
           listener.get().eventLoop().schedule(() -> {}, 0, TimeUnit.NANOSECONDS).get();
@@ -399,7 +399,7 @@ class HttpServersTest {
                 routes ->
                     routes.childChannelPipelineCustomizer(
                         pipeline -> handler.complete(pipeline.get(SniHandler.class))))) {
-      new Socket(LOOPBACK, servers.httpPort()).close();
+      new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()).close();
       Field field = AbstractSniHandler.class.getDeclaredField("timeoutFuture");
       field.setAccessible(true);
       Future<?> timer = (Future<?>) field.get(handler.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
@@ -447,7 +447,7 @@ class HttpServersTest {
                                 new SlowHandshake())))) {
       try {
         for (int i = 0; i < connections; i++) {
-          sockets.add(new Socket(LOOPBACK, servers.httpPort()));
+          sockets.add(new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()));
         }
         Await.until(TIMEOUT, "all are connected", () -> servers.clients().count() == connections);
         holdEventLoops(sent);
@@ -478,7 +478,7 @@ class HttpServersTest {
   void a_client_can_send_its_whole_body_before_it_reads_an_early_last_response() throws Exception {
     int bodyBytes = 8 << 20;
     try (HttpServers servers = open(_ -> {});
-        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+        Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       String head =
           "POST /missing HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ";
@@ -519,7 +519,7 @@ class HttpServersTest {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(4096);
     socket.setSoTimeout((int) TIMEOUT.toMillis());
-    socket.connect(new InetSocketAddress(LOOPBACK, port));
+    socket.connect(new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port));
     OutputStream output = socket.getOutputStream();
     output.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
     output.write(HexFormat.of().parseHex(SETTINGS));
@@ -552,7 +552,7 @@ class HttpServersTest {
   void i13_a_client_that_pipelines_requests_and_reads_nothing_is_disconnected() throws Exception {
     byte[] requests = HEALTH_REQUEST.repeat(500).getBytes(StandardCharsets.US_ASCII);
     try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK);
-        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+        Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       socket.getOutputStream().write(requests);
       assertThat(healthAnswers(socket, 500)).isLessThan(500);
@@ -564,7 +564,7 @@ class HttpServersTest {
   void a_client_that_reads_its_responses_can_pipeline_again_and_again() throws Exception {
     int count = PipeliningLimit.UNANSWERED_MAX;
     try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK);
-        Socket socket = new Socket(LOOPBACK, servers.httpPort())) {
+        Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       for (int round = 0; round < 20; round++) {
         socket
@@ -588,7 +588,7 @@ class HttpServersTest {
                           requests.add(request);
                           return com.linecorp.armeria.common.HttpResponse.streaming();
                         }));
-        Socket http1 = new Socket(LOOPBACK, servers.httpPort());
+        Socket http1 = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort());
         Socket http2 = http2(servers.httpPort())) {
       String head = "POST /a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n";
       http1

@@ -522,7 +522,7 @@ final class ForeignParsers {
   /** Takes each line as the name of a field of a selection, a space and a value. */
   private static Object selection(String lines) {
     Selection.Builder selection = Selection.newBuilder();
-    for (String line : lines.split("\n")) {
+    for (String line : lines.split("\n", -1)) {
       String[] words = line.split(" ", 2);
       FieldDescriptor field = Selection.getDescriptor().findFieldByName(words[0]);
       if (field == null || words.length < 2 || field.getType() != FieldDescriptor.Type.STRING) {

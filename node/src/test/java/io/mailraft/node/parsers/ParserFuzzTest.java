@@ -26,6 +26,7 @@ class ParserFuzzTest {
   private static final int SHAPES_PER_SEED = 7;
   private static final int MEASURED_BYTES_MAX = 16 << 10;
 
+  @SuppressWarnings("ArrayRecordComponent") // Inputs are never compared.
   private record Input(ForeignParser parser, byte[] bytes) {
     static Optional<Input> of(byte[] data) {
       int end = new String(data, ISO_8859_1).indexOf('\n');

@@ -132,7 +132,7 @@ public final class SigningNode implements AutoCloseable {
   }
 
   private int port(Port port) {
-    return ports.get(port.ordinal());
+    return ports.get(List.of(Port.values()).indexOf(port));
   }
 
   public void secret(String name, String value) throws Exception {

@@ -79,8 +79,14 @@ class FullHeapTest {
         greedy.add(
             connect(
                 node.http(),
-                "POST /send-raw HTTP/1.1\r\nHost: localhost\r\nContent-Type: message/rfc822\r\n"
-                    + "Expect: 100-continue\r\nContent-Length: 100\r\n\r\n"));
+                """
+                POST /send-raw HTTP/1.1\r
+                Host: localhost\r
+                Content-Type: message/rfc822\r
+                Expect: 100-continue\r
+                Content-Length: 100\r
+                \r
+                """));
       }
       try (SmtpClientSession other = SmtpClientSession.open(node.smtp(), TIMEOUT)) {
         act(other, "fill");

@@ -11,7 +11,6 @@ import io.mailraft.testkit.cluster.Await;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +35,7 @@ class DnsSocketsTest {
       UnixOperatingSystemMXBean system =
           (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
       long before = system.getOpenFileDescriptorCount();
-      AtomicLong most = new AtomicLong();
+      long most = 0;
       for (int i = 0; i < 60; i++) {
         String domain = "d" + i + ".example";
         for (int host = 0; host < 20; host++) {
@@ -48,13 +47,13 @@ class DnsSocketsTest {
             Duration.ofSeconds(60),
             "the lookups of the hosts have begun",
             () -> IntStream.range(0, 20).anyMatch(host -> dns.queries(host + "." + domain) > 0));
-        most.accumulateAndGet(system.getOpenFileDescriptorCount() - before, Math::max);
+        most = Math.max(most, system.getOpenFileDescriptorCount() - before);
       }
       rig.engine.close();
       rig.outcomes.clear();
       // Of 2,400 lookups, 500 optional ones and 2 for each domain can be in progress. A repeated
       // query opens its socket before the selector has released that of the first query.
-      assertThat(most.get()).isLessThan(2 * (500 + 2 * 60) + 20);
+      assertThat(most).isLessThan(2 * (500 + 2 * 60) + 20);
       // Their timeouts would delay the lookups of the next test.
       Await.until(
           Duration.ofSeconds(60),

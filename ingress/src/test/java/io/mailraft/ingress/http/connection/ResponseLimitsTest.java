@@ -118,7 +118,7 @@ class ResponseLimitsTest {
                     .requestTimeoutMillis(0)
                     .service("/never", (_, _) -> HttpResponse.streaming())
                     .decorator(new OpenResponseLimit(1)));
-        Socket socket = new Socket(LOOPBACK, server.activeLocalPort())) {
+        Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), server.activeLocalPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       // The refusals wait behind the first response.
       socket.getOutputStream().write(request.repeat(150).getBytes(StandardCharsets.US_ASCII));
