@@ -10,8 +10,10 @@ import java.util.function.Function;
 
 /** Encoder of the content of a backup file, whose format is in {@code backup.proto}. */
 public final class BackupEncoder {
-  /** First line of a file. Contains the version of the format. */
-  static final String MAGIC = "mailraft backup 1\n";
+  static final String MAGIC_START = "mailraft backup ";
+
+  /** First line of a file. */
+  static final String MAGIC = MAGIC_START + Baseline.NUMBER + "\n";
 
   private final MessageDigest hash = sha256();
   private ByteString.Output buffer = ByteString.newOutput();

@@ -20,8 +20,6 @@ public final class BackupReader implements AutoCloseable {
   /** Larger than each record: a cluster document has up to 7 MiB. */
   private static final int RECORD_BYTES_MAX = 32 << 20;
 
-  private static final String MAGIC_START = "mailraft backup ";
-
   private final Path file;
   private final InputStream in;
   private final MessageDigest hash = BackupEncoder.sha256();
@@ -40,10 +38,7 @@ public final class BackupReader implements AutoCloseable {
       byte[] magic = in.readNBytes(BackupEncoder.MAGIC.length());
       String text = new String(magic, US_ASCII);
       if (!text.equals(BackupEncoder.MAGIC)) {
-        throw new IOException(
-            text.startsWith(MAGIC_START)
-                ? file + " has a newer format; use a newer version of Mailraft"
-                : file + " is not a backup of Mailraft");
+        throw new IOException(refusal(text));
       }
       hash.update(magic);
       position = magic.length;
@@ -51,6 +46,20 @@ public final class BackupReader implements AutoCloseable {
       in.close();
       throw e;
     }
+  }
+
+  /** Returns why a file with this start cannot be read. */
+  private String refusal(String start) {
+    String line = start.lines().findFirst().orElse("");
+    String number =
+        line.startsWith(BackupEncoder.MAGIC_START)
+            ? line.substring(BackupEncoder.MAGIC_START.length())
+            : "";
+    boolean isNumber = !number.isEmpty() && number.chars().allMatch(Character::isDigit);
+    return !isNumber || Integer.parseInt(number) == Baseline.NUMBER
+        ? file + " is not a backup of Mailraft"
+        : Baseline.mismatch(file, Integer.parseInt(number))
+            + "; restore it with the build that wrote it";
   }
 
   /** Reads the first record. */

@@ -1,6 +1,7 @@
 package io.mailraft.node;
 
 import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.queue.recovery.StoppedQueue;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
@@ -14,9 +15,13 @@ final class DataDirectory {
 
   /**
    * Creates the directory with mode 0700 if it is missing. Logs a warning if other users can access
-   * an existing directory.
+   * an existing directory. Call this method before any file of the directory is changed.
+   *
+   * @throws IOException if the directory cannot be created, or a build with other formats has
+   *     written it
    */
   static void prepare(Path directory) throws IOException {
+    StoppedQueue.checkBaseline(directory);
     PrivateFiles.createDirectories(directory);
     if (PrivateFiles.isOpenToOthers(directory)) {
       LOG.warn(

@@ -7,8 +7,12 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Output and exit status of commands that do not start a node. */
 class MainTest {
@@ -38,6 +42,30 @@ class MainTest {
     assertThat(err.toString(StandardCharsets.UTF_8))
         .startsWith(
             "mailraft: unknown option --confg; did you mean --config?\nusage: mailraft start");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"start", "node rejoin", "node rejoin --if-lost", "node recover"})
+  void data_of_an_earlier_build_is_refused_with_one_line_before_a_file_is_changed(String command)
+      throws Exception {
+    Path data = directory.resolve("data");
+    Path raft = Files.createDirectories(data.resolve("raft"));
+    String unmarked = "storage=0000000000000001 0\nstate=MEMBER\n";
+    CRC32C crc = new CRC32C();
+    crc.update(unmarked.getBytes(StandardCharsets.UTF_8));
+    String content = "crc32c=%08x\n%s".formatted(crc.getValue(), unmarked);
+    Path member = Files.writeString(raft.resolve("member"), content);
+    Path config = directory.resolve("mailraft.yaml");
+    Files.writeString(config, "node: { dataDir: \"" + data + "\" }\n");
+    assertThat(run((command + " -c " + config).split(" ", -1))).isEqualTo(74);
+    assertThat(err.toString(StandardCharsets.UTF_8))
+        .startsWith("mailraft: " + raft + " was written by an earlier build of Mailraft")
+        .contains("start a new cluster")
+        .hasLineCount(1);
+    try (Stream<Path> files = Files.walk(data)) {
+      assertThat(files).containsExactly(data, raft, member);
+    }
+    assertThat(member).hasContent(content);
   }
 
   @Test

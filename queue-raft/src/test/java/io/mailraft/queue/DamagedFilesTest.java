@@ -188,9 +188,8 @@ class DamagedFilesTest {
     Throwable thrown = catchThrowable(() -> cluster.start("n1"));
     cluster.stop("n1");
     if (thrown == null) {
-      // A shorter MANIFEST is an older state of the database, which is updated from the log. A
-      // single node without the file "member" is treated as a node of an earlier version.
-      assertThat(file.getFileName().toString()).as(what).matches("MANIFEST-\\d+|member");
+      // A shorter MANIFEST is an older state of the database, which is updated from the log.
+      assertThat(file.getFileName().toString()).as(what).matches("MANIFEST-\\d+");
       assertAllMailIsThere(cluster, what);
       return;
     }

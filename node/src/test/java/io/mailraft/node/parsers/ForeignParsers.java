@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.mailraft.admin.check.CheckParsers;
 import io.mailraft.admin.http.AdminJsonParsers;
 import io.mailraft.api.BackupReader;
+import io.mailraft.api.Baseline;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.suppression.InvalidCsvException;
@@ -91,7 +92,7 @@ final class ForeignParsers {
   private static final String DATA = MAIL + "RCPT TO:<b@example.com>\r\nDATA\r\n";
   private static final String MULTIPART = "Content-Type: multipart/mixed; boundary=b\r\n\r\n";
   private static final String DRAFT = json("{'from':'a@example.com','to':'b@example.com',…}");
-  private static final String BACKUP = "mailraft backup 1\n";
+  private static final String BACKUP = "mailraft backup " + Baseline.NUMBER + "\n";
   private static final String REPORT = "Content-Type: message/delivery-status\r\n\r\n";
 
   private static final ReplyContext ANSWERED =

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.mailraft.api.Baseline;
 import io.mailraft.api.link.AnswerFrame;
 import io.mailraft.api.link.CallFrame;
 import java.io.ByteArrayInputStream;
@@ -24,7 +25,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * and gRPC library.
  */
 final class PeerProtocol {
-  static final String SERVICE = "mailraft.Link";
+  static final String SERVICE = Baseline.name("Link");
 
   /** Largest frame, in bytes: a record with one chunk, with a reserve. */
   static final int FRAME_BYTES_MAX = 16 << 20;

@@ -5,6 +5,7 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
 import io.mailraft.queue.shard.Shard;
@@ -24,6 +25,15 @@ public final class StoppedQueue {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private StoppedQueue() {}
+
+  /**
+   * Checks that this build can read the queue in a data directory. Changes no file.
+   *
+   * @throws IOException if a build with other formats has written it
+   */
+  public static void checkBaseline(Path dataDirectory) throws IOException {
+    StorageMembership.checkBaseline(NodeReplicas.directory(dataDirectory));
+  }
 
   /** Returns the directory of the queue; empty if the node was never started. */
   public static Optional<Path> directory(QueueSettings settings) {

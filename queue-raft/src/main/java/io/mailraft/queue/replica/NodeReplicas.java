@@ -479,7 +479,12 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Returns the directory of the logs and databases. */
   public static Path directory(QueueSettings settings) {
-    return settings.node().dataDir().resolve("raft");
+    return directory(settings.node().dataDir());
+  }
+
+  /** Returns the directory of the logs and databases in a data directory. */
+  public static Path directory(Path dataDirectory) {
+    return dataDirectory.resolve("raft");
   }
 
   /** Returns the specification of all groups: the control group, then the shards in order. */

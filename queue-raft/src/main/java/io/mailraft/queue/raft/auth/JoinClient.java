@@ -99,7 +99,10 @@ public final class JoinClient {
       case FAILED_PRECONDITION, UNAUTHENTICATED ->
           new RefusedException(String.valueOf(status.getDescription()), e);
       case UNIMPLEMENTED ->
-          new RefusedException(member + " has an older version; upgrade the cluster first", e);
+          new RefusedException(
+              member
+                  + " runs a build of Mailraft with other formats; install the build of the cluster on this machine",
+              e);
       default -> new IOException(member + ": " + failure(e), e);
     };
   }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.auth;
 
+import io.mailraft.api.Baseline;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.member.JoinResponse;
 import io.mailraft.queue.raft.ProtobufMarshaller;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class JoinService {
   private static final Logger LOG = LoggerFactory.getLogger(JoinService.class);
-  private static final String SERVICE = "mailraft.Admission";
+  private static final String SERVICE = Baseline.name("Admission");
   private static final Context.Key<String> CALLER = Context.key("caller");
 
   /** Secret of the join token. */

@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mailraft.api.Baseline;
 import io.mailraft.api.member.RegistrationResponse;
 import io.mailraft.api.member.Storage;
 import io.mailraft.config.node.PrivateFiles;
@@ -223,11 +224,12 @@ public final class RaftHost implements AutoCloseable {
 
   /**
    * Returns the id of a group. It depends on the cluster, so a node with a wrong peer address
-   * cannot join the group of another cluster.
+   * cannot join the group of another cluster. Nodes of another {@link Baseline} cannot exchange
+   * logs and snapshots either.
    */
   static RaftGroupId id(String cluster, String group) {
     return RaftGroupId.valueOf(
-        UUID.nameUUIDFromBytes(("mailraft/" + cluster + "/" + group).getBytes(UTF_8)));
+        UUID.nameUUIDFromBytes(Baseline.name(cluster + "/" + group).getBytes(UTF_8)));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.member;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mailraft.api.Baseline;
 import io.mailraft.api.member.Storage;
 import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.queue.raft.DurableFiles;
@@ -20,10 +21,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * File {@code member} in the storage directory: the state of this node's storage in the cluster,
- * and the known storages of the other nodes.
+ * the known storages of the other nodes, and the {@link Baseline} of all files.
  *
  * <p>A storage gets a random number when it is created. It takes part in elections only after
  * enough other nodes have that number on disk (see {@link StorageRegistration}). So an emptied
@@ -36,6 +39,9 @@ import java.util.zip.CRC32C;
  */
 public final class StorageMembership {
   public static final String NAME = "member";
+
+  private static final Logger LOG = LoggerFactory.getLogger(StorageMembership.class);
+  private static final String BASELINE = "baseline";
 
   /** State of a storage. */
   public enum State {
@@ -63,25 +69,54 @@ public final class StorageMembership {
   }
 
   /**
-   * Reads the file in a directory, or creates it. If a directory has groups but no such file, an
-   * earlier version created it, and the storage is a member.
+   * Reads the file in a directory, or creates it in a directory without groups.
    *
-   * @throws CorruptStoreException if the file is damaged
+   * @throws CorruptStoreException if the file is damaged or lost
+   * @throws IOException if the directory has another {@link Baseline}
    */
   public static StorageMembership open(Path directory) throws IOException {
     StorageMembership membership = new StorageMembership(directory);
     if (Files.exists(membership.file)) {
       membership.read();
+    } else if (hasGroups(directory)) {
+      throw new CorruptStoreException(membership.file, "the file is missing");
     } else {
-      membership.state = hasGroups(directory) ? State.MEMBER : State.NEW;
       membership.write();
     }
     return membership;
   }
 
   /**
-   * Returns the names of the groups that were opened in a directory; empty if there are none, or if
-   * an earlier version opened them.
+   * Checks that this build can read a directory. Changes no file. A missing or damaged directory
+   * passes, because the node can be new, or can rejoin.
+   *
+   * @throws IOException if the directory has another {@link Baseline}
+   */
+  public static void checkBaseline(Path directory) throws IOException {
+    StorageMembership membership = new StorageMembership(directory);
+    Map<String, List<String>> lines;
+    try {
+      lines = membership.readLines();
+    } catch (IOException | CorruptStoreException e) {
+      LOG.debug("baseline is unknown directory={}", directory, e);
+      return;
+    }
+    membership.checkBaseline(lines);
+  }
+
+  private void checkBaseline(Map<String, List<String>> lines) throws IOException {
+    List<String> marker = lines.get(BASELINE);
+    int found = marker == null ? Baseline.UNMARKED : Integer.parseInt(marker.getFirst());
+    if (found != Baseline.NUMBER) {
+      throw new IOException(
+          Baseline.mismatch(file.resolveSibling(""), found)
+              + "; run that build until the queue is empty, then move the data directory of each"
+              + " node away, and start a new cluster with this build");
+    }
+  }
+
+  /**
+   * Returns the names of the groups that were opened in a directory; empty if there are none.
    *
    * @throws IOException if the file is damaged or cannot be read
    */
@@ -233,6 +268,7 @@ public final class StorageMembership {
 
   private void write() throws IOException {
     StringBuilder text = new StringBuilder();
+    text.append(BASELINE).append('=').append(Baseline.NUMBER).append('\n');
     text.append("storage=").append(text(storage)).append('\n');
     text.append("state=").append(state).append('\n');
     groups.forEach(group -> text.append("group=").append(group).append('\n'));
@@ -252,7 +288,7 @@ public final class StorageMembership {
         HexFormat.fromHexDigitsToLong(text, 0, blank), Long.parseLong(text.substring(blank + 1)));
   }
 
-  private void read() throws IOException {
+  private Map<String, List<String>> readLines() throws IOException {
     // readString would fail on invalid characters, before the checksum can report the damage.
     String all = new String(SmallFile.read(file), UTF_8);
     int end = all.indexOf('\n') + 1;
@@ -260,7 +296,14 @@ public final class StorageMembership {
     if (!all.substring(0, end).equals("crc32c=" + checksum(text) + "\n")) {
       throw new CorruptStoreException(file, "wrong checksum");
     }
-    for (Map.Entry<String, List<String>> line : lines(text).entrySet()) {
+    return lines(text);
+  }
+
+  private void read() throws IOException {
+    Map<String, List<String>> lines = readLines();
+    checkBaseline(lines);
+    lines.remove(BASELINE);
+    for (Map.Entry<String, List<String>> line : lines.entrySet()) {
       for (String value : line.getValue()) {
         switch (line.getKey()) {
           case "storage" -> storage = storage(value);

@@ -303,7 +303,12 @@ public final class StorageRegistration {
               failures.put(node, "its answer is unknown to this version");
         }
       } catch (ExecutionException e) {
-        failures.put(node, String.valueOf(Status.fromThrowable(e).getDescription()));
+        Status status = Status.fromThrowable(e);
+        failures.put(
+            node,
+            status.getCode() == Status.Code.UNIMPLEMENTED
+                ? "it runs a build of Mailraft with other formats; install the same build on all nodes"
+                : String.valueOf(status.getDescription()));
         LOG.debug("no answer to the storage registration node={}", node, e);
       }
     }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.member;
 
+import io.mailraft.api.Baseline;
 import io.mailraft.api.member.RegistrationRequest;
 import io.mailraft.api.member.RegistrationResponse;
 import io.mailraft.api.member.RegistrationResponse.Verdict;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /** gRPC service on the Raft port, with which other nodes register their storages. */
 public final class StorageRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(StorageRegistry.class);
-  private static final String SERVICE = "mailraft.Members";
+  private static final String SERVICE = Baseline.name("Members");
 
   static final MethodDescriptor<RegistrationRequest, RegistrationResponse> INTRODUCE =
       MethodDescriptor.<RegistrationRequest, RegistrationResponse>newBuilder()

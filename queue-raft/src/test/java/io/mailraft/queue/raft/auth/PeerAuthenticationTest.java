@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.Baseline;
 import io.mailraft.api.link.CallFrame;
 import io.mailraft.api.link.Hello;
 import io.mailraft.api.member.RegistrationRequest;
@@ -120,7 +121,7 @@ class PeerAuthenticationTest {
         .hasSizeGreaterThan(10)
         .anyMatch(method -> method.contains("installSnapshot"))
         .anyMatch(method -> method.contains("groupManagement"))
-        .contains("mailraft.Members/Introduce")
+        .contains(Baseline.name("Members/Introduce"))
         .contains(JOIN)
         .allSatisfy(
             method ->

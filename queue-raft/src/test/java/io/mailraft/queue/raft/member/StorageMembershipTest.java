@@ -3,12 +3,15 @@ package io.mailraft.queue.raft.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.Baseline;
 import io.mailraft.api.member.Storage;
 import io.mailraft.queue.raft.host.RaftRejoin;
 import io.mailraft.queue.store.CorruptStoreException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +75,31 @@ class StorageMembershipTest {
   }
 
   @Test
+  void a_storage_of_a_later_baseline_is_refused() throws Exception {
+    StorageMembership.checkBaseline(directory);
+    String text = "baseline=" + (Baseline.NUMBER + 1) + "\nunknown=1\n";
+    CRC32C crc = new CRC32C();
+    crc.update(text.getBytes(StandardCharsets.UTF_8));
+    Files.writeString(
+        directory.resolve(StorageMembership.NAME),
+        "crc32c=%08x\n%s".formatted(crc.getValue(), text));
+    assertThatThrownBy(() -> StorageMembership.checkBaseline(directory))
+        .hasMessageStartingWith(directory + " was written by a later build");
+    assertThatThrownBy(() -> StorageMembership.open(directory))
+        .hasMessageStartingWith(directory + " was written by a later build");
+  }
+
+  @Test
+  void groups_without_the_file_are_damaged_and_a_rejoin_is_still_possible() throws Exception {
+    Files.createDirectories(directory.resolve("group/current"));
+    Files.delete(directory.resolve(StorageMembership.NAME));
+    assertThatThrownBy(() -> StorageMembership.open(directory))
+        .isInstanceOf(CorruptStoreException.class);
+    StorageMembership.checkBaseline(directory);
+    assertThat(RaftRejoin.moveAside(directory)).isPresent();
+  }
+
+  @Test
   void every_flipped_bit_is_detected_and_a_rejoin_is_still_possible() throws Exception {
     Path file = directory.resolve(StorageMembership.NAME);
     byte[] good = Files.readAllBytes(file);
@@ -82,6 +110,7 @@ class StorageMembershipTest {
       assertThatThrownBy(() -> StorageMembership.open(directory))
           .as("bit %s", bit)
           .isInstanceOf(CorruptStoreException.class);
+      StorageMembership.checkBaseline(directory);
     }
     assertThat(RaftRejoin.moveAside(directory)).isPresent();
     assertThat(StorageMembership.open(directory).state())

@@ -1,0 +1,29 @@
+package io.mailraft.ops.backup;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.api.Baseline;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupFileTest {
+  @TempDir private Path directory;
+
+  private void assertRefused(String content, String reason) throws Exception {
+    Path file = Files.writeString(directory.resolve("backup"), content);
+    assertThatThrownBy(() -> BackupFile.open(file, Optional.empty()))
+        .hasMessageStartingWith(file + reason);
+  }
+
+  @Test
+  void a_backup_of_another_baseline_is_refused() throws Exception {
+    assertRefused("mailraft backup 1\nrecords", " was written by an earlier build");
+    assertRefused(
+        "mailraft backup " + (Baseline.NUMBER + 1) + "\n", " was written by a later build");
+    assertRefused("mailraft backup x\n", " is not a backup");
+    assertRefused("", " is not a backup");
+  }
+}
