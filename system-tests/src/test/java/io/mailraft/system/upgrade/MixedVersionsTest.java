@@ -4,16 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.system.cluster.PreviousRelease;
+import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeLauncher;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.FakeClock;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,19 +26,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A TLS cluster of the previous release is upgraded node by node while mail flows, stops halfway
- * for more than a day, returns to the previous release, and is then upgraded completely. Nothing is
- * lost, and at each step all replicas are equal (I8). Takes minutes, and some more for the first
- * build of the previous release.
+ * A TLS cluster of this version is upgraded node by node to a {@link NextRelease} while mail flows,
+ * stops halfway for more than a day, returns to this version, and is then upgraded completely.
+ * Nothing is lost, and at each step all replicas are equal (I8). The new field, record kind, table
+ * and key are used only after the last node is upgraded. Takes minutes.
  */
 @Tag("long")
 class MixedVersionsTest {
   private static final int MESSAGES = 200;
+  private static final Pattern SOME_ROWS = Pattern.compile(NextRelease.COUNTED + "[1-9]");
 
   /**
    * Time that passes halfway. The second step is longer than all periods of tasks and caches, but
@@ -44,13 +49,20 @@ class MixedVersionsTest {
    */
   private static final List<Duration> HALFWAY = List.of(Duration.ofHours(1), Duration.ofHours(30));
 
+  private static NodeLauncher next;
+
   @TempDir private Path directory;
 
-  /** Nodes that run this version; the others run the previous release. */
+  /** Nodes that run the next release; the others run this version. */
   private final Set<String> upgraded = ConcurrentHashMap.newKeySet();
 
   private final List<FakeClock> clocks = new ArrayList<>();
   private volatile boolean defersMail;
+
+  @BeforeAll
+  static void build(@TempDir Path directory) throws Exception {
+    next = NextRelease.launcher(NextRelease.build(directory));
+  }
 
   @Test
   void i2_i8_the_leader_is_upgraded_first() throws Exception {
@@ -66,13 +78,12 @@ class MixedVersionsTest {
     assumeTrue(
         FakeClock.unavailable().isEmpty(),
         () -> "FakeClock " + FakeClock.unavailable().orElseThrow());
-    NodeLauncher previous = PreviousRelease.launcher();
     NodeLauncher current = NodeLauncher.script();
     NodeLauncher chosen =
         (config, options) ->
             upgraded.contains(config.getFileName().toString().replace(".yaml", ""))
-                ? current.launch(config, options)
-                : previous.launch(config, options);
+                ? next.launch(config, options)
+                : current.launch(config, options);
     Map<String, NodeEnvironment> environments = environments();
     try (ClusterRun run =
         ClusterRun.start(
@@ -92,10 +103,12 @@ class MixedVersionsTest {
       upgrade(run, order.get(1));
       letTimePass(run);
       rollBack(run, List.of(order.get(1), order.get(0)));
-      for (NodeProcess node : order) {
-        upgrade(run, node);
-      }
-      assertPreviousReleaseRefused(run, order.get(1));
+      upgrade(run, order.get(0));
+      upgrade(run, order.get(1));
+      assertNewFeaturesUnused(run, order.get(0), order.get(2));
+      upgrade(run, order.get(2));
+      useNewFeatures(run, order.get(0));
+      assertThisVersionRefused(run, order.get(1));
       exchangeMail(run);
     } finally {
       for (FakeClock clock : clocks) {
@@ -145,8 +158,8 @@ class MixedVersionsTest {
   }
 
   /**
-   * Returns nodes to the previous release. The mail that the mixed cluster has accepted is deferred
-   * until all nodes run this release.
+   * Returns nodes to this version. The mail that the mixed cluster has accepted is deferred until
+   * all nodes run this version.
    */
   private void rollBack(ClusterRun run, List<NodeProcess> nodes) throws Exception {
     defersMail = true;
@@ -188,15 +201,53 @@ class MixedVersionsTest {
     }
   }
 
+  private void assertNewFeaturesUnused(ClusterRun run, NodeProcess node, NodeProcess older)
+      throws Exception {
+    CommandResult rejected = applyNewKey(run, node);
+    assertThat(rejected.status()).isNotZero();
+    assertThat(rejected.text())
+        .contains("nextRelease (line", "upgrade " + older.id() + " (version");
+    for (NodeProcess each : run.cluster.nodes()) {
+      assertThat(log(each)).doesNotContain(NextRelease.COUNTED);
+    }
+  }
+
+  private void useNewFeatures(ClusterRun run, NodeProcess node) throws Exception {
+    for (NodeProcess each : run.cluster.nodes()) {
+      Await.until(
+          ClusterRun.TIMEOUT,
+          each.id() + " has counted marked messages",
+          () -> SOME_ROWS.matcher(log(each)).find());
+    }
+    CommandResult applied = applyNewKey(run, node);
+    assertThat(applied.status()).as(applied.text()).isZero();
+    exchangeMail(run);
+    assertThat(run.document()).contains(NextRelease.KEY);
+  }
+
+  private static String log(NodeProcess node) {
+    try {
+      return Files.readString(node.errorLog());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private CommandResult applyNewKey(ClusterRun run, NodeProcess node) throws IOException {
+    Path file =
+        Files.writeString(directory.resolve("document.yaml"), run.document() + NextRelease.KEY);
+    return CommandResult.of(node, "config", "apply", "-f", file.toString());
+  }
+
   /** After the upgrade of the last node, there is no way back, and the data is not damaged. */
-  private void assertPreviousReleaseRefused(ClusterRun run, NodeProcess node) throws Exception {
+  private void assertThisVersionRefused(ClusterRun run, NodeProcess node) throws Exception {
     assertThat(node.stop(ClusterRun.TIMEOUT)).isZero();
     long logged = Files.size(node.errorLog());
     upgraded.remove(node.id());
     node.start();
     assertThat(node.awaitExit(ClusterRun.TIMEOUT)).isNotZero();
     assertThat(Files.readString(node.errorLog()).substring((int) logged))
-        .contains(PreviousRelease.REFUSAL);
+        .contains("start version " + NextRelease.VERSION + " or newer");
     upgraded.add(node.id());
     run.cluster.startAll(ClusterRun.TIMEOUT);
   }
