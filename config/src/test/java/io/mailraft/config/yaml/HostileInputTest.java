@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Malicious files. */
 final class HostileInputTest {
-  private static final int FUZZ_ROUNDS = 2_000;
+  private static final int FUZZ_ROUNDS = 20_000;
 
   @TempDir Path directory;
 

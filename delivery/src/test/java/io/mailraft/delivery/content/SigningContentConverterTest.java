@@ -204,7 +204,7 @@ class SigningContentConverterTest {
 
   @Test
   void i11_independent_verifiers_accept_generated_messages() throws Exception {
-    verify(150, 0);
+    verify(500, 0);
   }
 
   @Test

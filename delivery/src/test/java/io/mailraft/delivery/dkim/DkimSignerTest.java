@@ -66,7 +66,7 @@ class DkimSignerTest {
   void independent_verifiers_accept_all_signatures_of_random_messages() throws Exception {
     List<byte[]> messages = new ArrayList<>();
     Random random = new Random(17);
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 300; i++) {
       messages.add(sign(header(random), body(random)));
     }
     assertThat(DkimVerifier.errors(RECORDS, messages)).isEmpty();

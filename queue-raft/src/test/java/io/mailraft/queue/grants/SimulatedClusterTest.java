@@ -99,7 +99,7 @@ final class SimulatedClusterTest {
   void aRateIsUsedWhileThereIsABacklog(String text, int burst) {
     Rate rate = Rate.parse(text);
     for (int nodes : new int[] {1, 3, 5}) {
-      for (long seed = 1; seed <= 2; seed++) {
+      for (long seed = 1; seed <= 3; seed++) {
         assertThat(use(rate, burst, nodes, backlog(nodes, rate), seed))
             .as("%d nodes, seed %d", nodes, seed)
             .isGreaterThanOrEqualTo(0.95);
@@ -119,7 +119,7 @@ final class SimulatedClusterTest {
   void aRateIsUsedThoughOneNodeAloneHasABacklog(String text, int burst) {
     Rate rate = Rate.parse(text);
     for (int nodes : new int[] {3, 5}) {
-      for (long seed = 1; seed <= 2; seed++) {
+      for (long seed = 1; seed <= 3; seed++) {
         assertThat(use(rate, burst, nodes, backlog(1, rate), seed))
             .as("%d nodes, seed %d", nodes, seed)
             .isGreaterThanOrEqualTo(0.95);

@@ -22,7 +22,7 @@ final class SimulatedQuotaTest {
   @CsvSource({"1, 1, 300", "5, 1, 200", "20, 7, 400", "100, 1, 100", "300, 20, 200"})
   void no_window_exceeds_its_limit_despite_failures_and_lost_requests(
       int limit, int recipients, int millis) {
-    for (long seed = 1; seed <= 2; seed++) {
+    for (long seed = 1; seed <= 12; seed++) {
       QuotaSimulation run =
           new QuotaSimulation(
                   seed, 3, new Settings(limit, recipients, millis, true, false, 10, Plant.NONE))
@@ -36,7 +36,7 @@ final class SimulatedQuotaTest {
   @ParameterizedTest
   @CsvSource({"5, 1, 200", "100, 5, 100"})
   void no_window_exceeds_its_limit_if_clocks_jump(int limit, int recipients, int millis) {
-    for (long seed = 1; seed <= 2; seed++) {
+    for (long seed = 1; seed <= 12; seed++) {
       QuotaSimulation run =
           new QuotaSimulation(
                   seed, 3, new Settings(limit, recipients, millis, true, true, 10, Plant.NONE))
@@ -48,7 +48,7 @@ final class SimulatedQuotaTest {
   @ParameterizedTest
   @CsvSource({"1, 3, 200", "5, 3, 500", "10, 5, 100", "100, 3, 100", "1000, 3, 20"})
   void a_quota_is_used_completely_with_mail_on_any_node(int limit, int nodes, int millis) {
-    for (long seed = 1; seed <= 2; seed++) {
+    for (long seed = 1; seed <= 5; seed++) {
       QuotaSimulation run =
           new QuotaSimulation(
                   seed, nodes, new Settings(limit, 1, millis, false, false, 0, Plant.NONE))
@@ -65,7 +65,7 @@ final class SimulatedQuotaTest {
   /** No message is rejected while units remain, because nodes return their unused units in time. */
   @Test
   void no_message_is_rejected_while_units_remain() {
-    for (long seed = 1; seed <= 2; seed++) {
+    for (long seed = 1; seed <= 5; seed++) {
       QuotaSimulation run =
           new QuotaSimulation(seed, 3, new Settings(600, 1, 400, false, false, 0, Plant.NONE))
               .run(SECONDS);
