@@ -82,6 +82,7 @@ public final class NodeNetwork implements AutoCloseable {
       SystemCommands.run(
           "ip", "address", "add", network.address() + "/24", "dev", network.bridge());
       SystemCommands.run("ip", "link", "set", network.bridge(), "up");
+      network.allowForwarding();
       for (String node : nodes) {
         network.addNode(node);
       }
@@ -117,6 +118,20 @@ public final class NodeNetwork implements AutoCloseable {
       }
     }
     throw new IOException("cannot create a bridge: " + errors.getLast());
+  }
+
+  /** Docker sets the policy of the chain FORWARD to DROP, which also applies to other bridges. */
+  private void allowForwarding() throws IOException {
+    if (SystemCommands.unavailable("iptables").isEmpty()
+        && SystemCommands.run("iptables", "-w", "-S", "FORWARD").contains("-P FORWARD DROP")) {
+      changeForwardingRule("--insert");
+      cleanupStack.push(() -> changeForwardingRule("--delete"));
+    }
+  }
+
+  private void changeForwardingRule(String command) throws IOException {
+    SystemCommands.run(
+        "iptables", "-w", command, "FORWARD", "-i", bridge(), "-o", bridge(), "-j", "ACCEPT");
   }
 
   private void addNode(String node) throws IOException {
