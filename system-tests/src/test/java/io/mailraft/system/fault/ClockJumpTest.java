@@ -42,6 +42,13 @@ class ClockJumpTest {
   private static final List<Duration> JUMPS =
       List.of(Duration.ofDays(1), Duration.ofDays(-1), Duration.ofDays(-1), Duration.ofDays(1));
 
+  /**
+   * After a jump ahead, a deferred delivery looks a day old, so its sender would get a notification
+   * of the delay. Notifications of failures stay on, and the ledger counts them as unexpected.
+   */
+  private static final String SETTINGS =
+      ClusterRun.QUICK_RETRY + "notifications: { default: [failure] }\n";
+
   @TempDir Path directory;
 
   private final Map<String, FakeClock> clocks = new HashMap<>();
@@ -76,7 +83,7 @@ class ClockJumpTest {
             "clock-jump",
             3,
             deferringEveryFifth(),
-            options -> options.withEnvironments(environments))) {
+            options -> options.withEnvironments(environments).withSettings(SETTINGS))) {
       int seed = 41;
       for (NodeProcess target : List.of(run.leader(), run.follower())) {
         for (Duration jump : JUMPS) {
@@ -97,7 +104,7 @@ class ClockJumpTest {
                 "clocks-apart",
                 3,
                 deferringEveryFifth(),
-                options -> options.withEnvironments(environments));
+                options -> options.withEnvironments(environments).withSettings(SETTINGS));
         LoadClient load = run.load(MESSAGES, 61)) {
       run.awaitProgress(20);
       // By their wall clocks, the age of a message that one node accepts and the other one defers
