@@ -4,29 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.RunResult;
+import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
 import io.mailraft.torture.seededbugs.SeededBug;
-import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A short torture test with real processes, and a seeded bug that it must find. Repeat a run with
- * {@code -Dmailraft.seed=N}; set its length with {@code -Dmailraft.torture.rounds=R}.
+ * Short torture tests with real processes, and a seeded bug that they must find. {@code
+ * torture/run} tries other faults and seeds.
  */
 @Order(1) // The longest test starts first, so that others can run in parallel.
 @Tag("slow")
 class TortureTest {
   private static final int RATE = 40;
 
-  /** Seed whose first fault is a power cut of the leader. */
-  private static final long USUAL_SEED = 155;
-
-  private static final int USUAL_ROUNDS = 1;
+  private static final int PAUSE_MILLIS = 2_000;
+  private static final int FAULT_MILLIS = 3_000;
 
   /** More than the rounds of a plan take. */
   private static final int SECONDS_MAX = 600;
@@ -48,21 +48,23 @@ class TortureTest {
 
   @Test
   void i1_i2_i3_i6_i8_no_fault_loses_duplicates_or_alters_mail() throws Exception {
-    Set<FaultKind> faults = EnumSet.noneOf(FaultKind.class);
-    for (FaultKind fault : FaultKind.values()) {
-      if (MachineSetup.unavailable(fault).isEmpty()) {
-        faults.add(fault);
-      }
-    }
-    long seed = Long.getLong("mailraft.seed", USUAL_SEED);
-    int rounds = Integer.getInteger("mailraft.torture.rounds", USUAL_ROUNDS);
+    FaultKind crash =
+        MachineSetup.unavailable(FaultKind.POWER_CUT).isEmpty()
+            ? FaultKind.POWER_CUT
+            : FaultKind.KILL;
     FaultPlan plan =
         new FaultPlan(
-            FaultPlan.of(seed, 3, 1, SECONDS_MAX, faults).rounds().stream().limit(rounds).toList());
+            Stream.of(
+                    FaultInjection.ofLeader(crash, 0, FAULT_MILLIS),
+                    FaultInjection.ofNodes(FaultKind.JOIN, FAULT_MILLIS, 4),
+                    FaultInjection.ofNodes(FaultKind.KILL, FAULT_MILLIS, 1, 4),
+                    FaultInjection.ofNodes(FaultKind.REMOVE, FAULT_MILLIS, 4))
+                .map(fault -> new FaultPlan.Round(PAUSE_MILLIS, List.of(fault)))
+                .toList());
     RunResult result =
         run(
             new TortureOptions(
-                seed,
+                Long.getLong("mailraft.seed", 155),
                 3,
                 1,
                 SECONDS_MAX,

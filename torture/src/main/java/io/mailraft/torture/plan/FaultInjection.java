@@ -55,7 +55,7 @@ public record FaultInjection(
   }
 
   /** Returns a fault of a shard leader, without delay. */
-  static FaultInjection ofLeader(FaultKind fault, int shard, int millis) {
+  public static FaultInjection ofLeader(FaultKind fault, int shard, int millis) {
     return new FaultInjection(fault, List.of(), shard, 0, 0, millis, Optional.empty());
   }
 
