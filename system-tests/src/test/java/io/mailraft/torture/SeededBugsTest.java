@@ -14,18 +14,24 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /**
  * Every seeded bug is found by its check, and there are no findings without a bug. To run some bugs
  * only, use {@code -Dmailraft.plants=NAME,NAME}.
  */
+@Order(1) // The longest test starts first, so that others can run in parallel.
 @Tag("long")
 class SeededBugsTest {
   private static final long SEED = 7;
+
+  /** One bug each for lost, duplicate and changed mail, and for replicas that differ. */
+  private static final String MAIN_BUGS = "NO_FSYNC|DROP_OUTCOME|CORRUPT_BODY|CLOCK_IN_APPLY";
 
   private static RunResult run(TortureOptions options) throws Exception {
     for (FaultKind fault : options.faults()) {
@@ -37,9 +43,20 @@ class SeededBugsTest {
     return result;
   }
 
+  @Tag("fault")
   @ParameterizedTest
-  @EnumSource
-  void the_check_finds_the_bug(SeededBug bug) throws Exception {
+  @EnumSource(mode = Mode.MATCH_ALL, names = MAIN_BUGS)
+  void the_main_checks_find_their_bugs(SeededBug bug) throws Exception {
+    assertFound(bug);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = Mode.MATCH_NONE, names = MAIN_BUGS)
+  void the_checks_find_the_other_bugs(SeededBug bug) throws Exception {
+    assertFound(bug);
+  }
+
+  private static void assertFound(SeededBug bug) throws Exception {
     String selection = System.getProperty("mailraft.plants", SeededBug.labels());
     assumeTrue(
         List.of(selection.split("[, ]+", -1)).contains(bug.label()), () -> "not in " + selection);

@@ -50,7 +50,7 @@ class VotePowerCutTest {
           new ProcessBuilder("/bin/sh", "-c", "command -v " + program).start().waitFor() == 0,
           program + " is not installed");
     }
-    assumeTrue(Files.exists(Path.of("/dev/loop-control")), "there are no loop devices");
+    assumeTrue(Files.exists(Path.of("/dev/loop-control")), "needs loop devices");
   }
 
   /** Writer of a term and a vote. */

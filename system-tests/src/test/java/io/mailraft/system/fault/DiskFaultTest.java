@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Disk errors and slow disks under load, on one node of three at a time. */
 @Tag("long")
+@Tag("fault")
 class DiskFaultTest {
   private static final int MESSAGES_PER_ROUND = 400;
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** A leader is frozen for longer than its lease and then continues. */
 @Tag("long")
+@Tag("fault")
 class FrozenLeaderTest {
   private static final int MESSAGES = 300;
 

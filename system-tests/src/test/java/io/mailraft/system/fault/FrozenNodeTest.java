@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * than its lease. Its claims move to other nodes while the 250 is in its socket buffer.
  */
 @Tag("long")
+@Tag("fault")
 class FrozenNodeTest {
   private static final int MESSAGES = 300;
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that fill up under load: below {@code queue.minFreeBytes}, and completely. */
 @Tag("long")
+@Tag("fault")
 class FullDiskTest {
   private static final int MESSAGES = 3000;
   private static final long FREE_BYTES = 40L << 20;

@@ -28,8 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The leader is killed while it writes notifications about failed deliveries. {@code TortureTest}
- * also counts notifications, so this test does not run in CI.
+ * The leader is killed while it writes notifications about failed deliveries.
  */
 @Tag("long")
 class NotificationsAfterKillTest {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Network partitions between nodes. Clients and the sink can still reach all nodes. */
 @Tag("long")
+@Tag("fault")
 class PartitionTest {
   private static final int MESSAGES = 400;
   private static final String SETTINGS = ClusterRun.QUICK_RETRY + "queue: { submitTimeout: 2s }\n";

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * was not synced to disk is lost.
  */
 @Tag("long")
+@Tag("fault")
 class PowerCutTest {
   private static final int MESSAGES_PER_ROUND = 300;
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * errors.
  */
 @Tag("long")
+@Tag("fault")
 class ReadOnlyDiskTest {
   private static final int MESSAGES = 300;
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two of three nodes are lost under load, and {@code mailraft node recover} continues. */
 @Tag("long")
+@Tag("fault")
 class RecoverTest {
   private static final int MESSAGES = 100;
   private static final int EXIT_REFUSED = 74;

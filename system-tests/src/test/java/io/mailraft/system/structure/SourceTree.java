@@ -18,7 +18,7 @@ import java.util.Set;
 final class SourceTree {
   private static final int FILE_BYTES_MAX = 4 << 20;
   private static final Set<String> SKIPPED = Set.of("target", "data", "node_modules");
-  private static final Set<String> INCLUDED_HIDDEN = Set.of(".mvn", ".ci");
+  private static final Set<String> INCLUDED_HIDDEN = Set.of(".mvn", ".ci", ".github");
 
   private SourceTree() {}
 
