@@ -19,7 +19,6 @@ import io.mailraft.testkit.cluster.TestMessage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +28,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Cluster of real nodes with a sink and a ledger for one test or test class. {@link #start} creates
- * a cluster of its own, {@link #reuse} takes one that is already running. Copies the logs to
- * target/cluster-logs.
+ * a cluster of its own, {@link #reuse} takes one that is already running.
  */
 public final class ClusterRun implements AutoCloseable {
   /**
@@ -266,28 +264,13 @@ public final class ClusterRun implements AutoCloseable {
         .hasSize(cluster.nodes().size());
   }
 
-  private void keepLogs() throws IOException {
-    Path logs =
-        Files.createDirectories(
-            Path.of(System.getProperty("mailraft.root"), "system-tests/target/cluster-logs", name));
-    for (NodeProcess node : cluster.nodes()) {
-      for (Path log : List.of(node.errorLog(), node.outputLog())) {
-        if (Files.exists(log)) {
-          Files.copy(log, logs.resolve(log.getFileName()), StandardCopyOption.REPLACE_EXISTING);
-        }
-      }
-    }
-  }
-
   @Override
   public void close() throws IOException {
+    System.err.println(name + ": logs=target/cluster-logs/" + cluster.directory().getFileName());
     if (isReusable) {
-      keepLogs();
       running.release();
-      return;
-    }
-    try (running) {
-      keepLogs();
+    } else {
+      running.close();
     }
   }
 }

@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -145,18 +144,8 @@ class PoisonMessageTest {
 
   @AfterEach
   void stop() throws IOException {
-    try (sink;
-        LocalCluster closed = cluster) {
-      Path logs =
-          Files.createDirectories(
-              Path.of(
-                  System.getProperty("mailraft.root"), "system-tests/target/cluster-logs/poison"));
-      for (NodeProcess node : closed.nodes()) {
-        Files.copy(
-            node.errorLog(),
-            logs.resolve(closed.directory().getFileName() + "-" + node.id() + ".err"),
-            StandardCopyOption.REPLACE_EXISTING);
-      }
+    try (sink) {
+      cluster.close();
     }
   }
 

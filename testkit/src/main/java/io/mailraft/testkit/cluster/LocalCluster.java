@@ -395,6 +395,8 @@ public final class LocalCluster implements AutoCloseable {
 
   /**
    * Kills all processes with SIGKILL, and removes the directory unless {@link Options#keep} is set.
+   * In tests, which set the system property {@code mailraft.root}, the logs of the nodes are first
+   * copied to {@code target/cluster-logs}, under the name of the directory.
    */
   @Override
   public void close() throws IOException {
@@ -406,20 +408,36 @@ public final class LocalCluster implements AutoCloseable {
     }
     http.shutdownNow();
     killAll();
-    if (!options.keep()) {
-      delete(directory);
-    }
+    removeDirectory();
   }
 
   private void shutDown() {
     killAll();
     try {
-      if (!options.keep()) {
-        delete(directory);
-      }
+      removeDirectory();
     } catch (IOException e) {
       System.err.println("cannot remove " + directory + ": " + e.getMessage());
     }
+  }
+
+  private void removeDirectory() throws IOException {
+    if (options.keep()) {
+      return;
+    }
+    String root = System.getProperty("mailraft.root");
+    if (root != null) {
+      Path copies =
+          Files.createDirectories(
+              Path.of(root, "target/cluster-logs").resolve(directory.getFileName()));
+      for (NodeProcess node : nodes.values()) {
+        for (Path log : List.of(node.errorLog(), node.outputLog())) {
+          if (Files.exists(log)) {
+            Files.copy(log, copies.resolve(log.getFileName()));
+          }
+        }
+      }
+    }
+    delete(directory);
   }
 
   private void killAll() {
