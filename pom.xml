@@ -93,6 +93,7 @@
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <subethasmtp.version>7.2.2</subethasmtp.version>
     <swagger-ui.version>5.32.15</swagger-ui.version>
+    <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
 
     <clean-plugin.version>3.5.0</clean-plugin.version>
@@ -522,6 +523,11 @@
         <groupId>com.code-intelligence</groupId>
         <artifactId>jazzer-junit</artifactId>
         <version>${jazzer.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.testcontainers</groupId>
+        <artifactId>testcontainers</artifactId>
+        <version>${testcontainers.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

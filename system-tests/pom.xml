@@ -59,6 +59,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.testcontainers</groupId>
+      <artifactId>testcontainers</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.microsoft.playwright</groupId>
       <artifactId>playwright</artifactId>
       <scope>test</scope>
@@ -78,6 +83,10 @@
           <systemPropertyVariables>
             <mailraft.aot>${project.build.directory}/nodes.aot</mailraft.aot>
           </systemPropertyVariables>
+          <environmentVariables>
+            <!-- Ryuk would need an image from a registry. The tests remove their containers themselves. -->
+            <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
+          </environmentVariables>
         </configuration>
       </plugin>
       <plugin>

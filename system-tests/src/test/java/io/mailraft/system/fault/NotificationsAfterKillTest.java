@@ -27,9 +27,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * The leader is killed while it writes notifications about failed deliveries.
- */
+/** The leader is killed while it writes notifications about failed deliveries. */
 @Tag("long")
 class NotificationsAfterKillTest {
   private static final int MESSAGES = 600;
