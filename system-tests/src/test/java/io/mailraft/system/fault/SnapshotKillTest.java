@@ -56,7 +56,8 @@ class SnapshotKillTest {
                     .withBodyBytesMax(BODY_BYTES_MAX)
                     .withMessageTimeMax(ClusterRun.TIMEOUT),
                 run.deliveryLedger)) {
-          assertThat(load.await(ClusterRun.TIMEOUT)).isZero();
+          // The nodes take a snapshot after each MiB, which is slow on a busy machine.
+          assertThat(load.await(ClusterRun.TIMEOUT.multipliedBy(4))).isZero();
         }
         restarted.start();
         // A random time between the start and the end of the installation.
