@@ -212,7 +212,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private Map<String, DeliveryCounts> zones() {
     Map<String, DeliveryCounts> zones = new TreeMap<>();
     router.get().zones().forEach(name -> zones.put(name, DeliveryCounts.ZERO));
-    queue.cluster().suspensions().keySet().forEach(name -> zones.put(name, DeliveryCounts.ZERO));
+    queue.cluster().targets().zones().forEach(name -> zones.put(name, DeliveryCounts.ZERO));
     zones.putAll(queue.zones());
     return zones;
   }
@@ -271,7 +271,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                     .setNode(share.node())
                     .setConnections(share.connections())
                     .addAllSources(share.sources().stream().map(PoolSource::id).toList())));
-    Optional.ofNullable(cluster.suspensions().get(name))
+    cluster
+        .targets()
+        .find(SuspensionTarget.Kind.ZONE, name)
         .ifPresent(
             suspension ->
                 zone.setSuspension(

@@ -137,9 +137,7 @@ final class OperationRpcs {
   private OrderZoneResponse resume(
       SuspensionTarget target, OrderZoneRequest request, Optional<Suspension> previous)
       throws QueueException {
-    boolean changed =
-        suspensions.resume(target, request.getAuthor(), request.getReason())
-            || previous.isPresent();
+    boolean changed = suspensions.resume(target) || previous.isPresent();
     if (changed) {
       LOG.info(
           "resumed target=\"{}\" author=\"{}\" reason=\"{}\"",

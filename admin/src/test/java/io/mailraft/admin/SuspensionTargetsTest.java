@@ -43,7 +43,6 @@ class SuspensionTargetsTest {
             1,
             Map.of("n1", new NodeRecord(1, "n1", 1, 5, addresses)),
             new ClusterDocument(1, "", "", 0),
-            Map.of(),
             new SuspendedTargets(Map.of(source, new Suspension("ann", "listed", 1))),
             0);
     SuspensionTargets targets = new SuspensionTargets(() -> Optional.of(settings), () -> cluster);

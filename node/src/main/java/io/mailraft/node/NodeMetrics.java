@@ -77,13 +77,13 @@ final class NodeMetrics {
     Gauge.builder("mailraft.automatic.actions", queue, q -> q.actions().active().size())
         .description("automatic actions for receivers that refuse mail")
         .register(registry);
-    Gauge.builder("mailraft.zones.suspended", queue, q -> q.suspensions().present().size())
+    Gauge.builder("mailraft.zones.suspended", queue, q -> q.cluster().targets().zones().size())
         .description("zones that an operator has suspended")
         .register(registry);
     Gauge.builder(
             "mailraft.zones.suspended.deliveries",
             queue,
-            q -> openDeliveries(q, q.suspensions().present().keySet()))
+            q -> openDeliveries(q, q.cluster().targets().zones()))
         .description("open deliveries of zones that an operator has suspended")
         .register(registry);
     Gauge.builder("mailraft.poison.deliveries", queue, Queue::heldAsPoison)

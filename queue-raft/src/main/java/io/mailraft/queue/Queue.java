@@ -184,8 +184,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             entries,
             documents,
             new GroupClock(clock, () -> replicas.groups().getFirst().applied().stampMillis()));
-    this.suspensions =
-        new Suspensions(replicas.controlClient(), replicas.control(), entries, clock);
+    this.suspensions = new Suspensions(replicas.control(), entries, clock);
     this.actions =
         new AutomaticActions(
             replicas.control(), entries, suspensions, this::addClusterEvent, clock);

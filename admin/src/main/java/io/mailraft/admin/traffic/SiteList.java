@@ -153,7 +153,10 @@ final class SiteList {
   }
 
   private Optional<Suspension> suspension(SiteView view) {
-    return Optional.ofNullable(queue.cluster().suspensions().get(view.zone()))
+    return queue
+        .cluster()
+        .targets()
+        .find(SuspensionTarget.Kind.ZONE, view.zone())
         .or(
             () ->
                 queue

@@ -111,7 +111,6 @@ class ChangeSafetyTest {
             1,
             Map.of("n1", node(1, 5, "192.0.2.1", "192.0.2.2")),
             new ClusterDocument(1, "", "", 0),
-            Map.of(),
             new SuspendedTargets(
                 Map.of(new SuspensionTarget(Kind.SOURCE, "192.0.2.2"), suspension)),
             0);

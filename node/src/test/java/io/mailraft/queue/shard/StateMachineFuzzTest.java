@@ -60,8 +60,6 @@ class StateMachineFuzzTest {
           KindCase.SET_DOCUMENT,
           KindCase.GRANT_SLOTS,
           KindCase.GRANT_QUOTA,
-          KindCase.SUSPEND_ZONE,
-          KindCase.RESUME_ZONE,
           KindCase.WRITE_ENTRIES,
           KindCase.RAISE_LEVEL);
 
@@ -288,8 +286,8 @@ class StateMachineFuzzTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "suspend_zone {}",
-        "suspend_zone {zone: '\\0a'}",
+        "write_entries {changes {namespace: 'suspensions' key: 'zone/a' value: 'x'}}",
+        "write_entries {changes {namespace: 'a\\0b'}}",
         "set_document {restored_version: 9223372036854775807}",
         "write_entries {changes {namespace: 'members' key: 'members' value: 'x'}}",
         "write_entries {changes {namespace: 'actions' key: 'a' value: 'x'}}",

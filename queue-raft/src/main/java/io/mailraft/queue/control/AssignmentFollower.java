@@ -41,7 +41,7 @@ public final class AssignmentFollower implements AutoCloseable {
       new ClusterDocumentYaml.Understood(ClusterDocumentSettings.NONE, "", Set.of());
   private long latestVersion;
   private long appliedVersion;
-  private Map<String, Suspension> suspensions = Map.of();
+
   private SuspendedTargets targets = SuspendedTargets.NONE;
   private ReceiverActions actions = ReceiverActions.NONE;
   private Optional<ClusterState> latestState = Optional.empty();
@@ -135,7 +135,6 @@ public final class AssignmentFollower implements AutoCloseable {
       reportApplied(listener, onApplied);
       return;
     }
-    suspensions = view.suspensions();
     targets = view.targets();
     actions = view.actions().active();
     if (view.document().version() != latestVersion) {
@@ -190,7 +189,6 @@ public final class AssignmentFollower implements AutoCloseable {
             settings.get(),
             handover.newest(),
             connections,
-            suspensions,
             targets,
             actions,
             handover::part,

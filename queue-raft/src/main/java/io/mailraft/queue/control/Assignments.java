@@ -145,7 +145,7 @@ public final class Assignments {
 
   /** Computes the assignments for a state of the control group. */
   public static Assignments of(ClusterState view, ClusterDocumentSettings settings) {
-    return new Assignments(view, settings.zones(), view.suspensions().keySet());
+    return new Assignments(view, settings.zones(), view.targets().zones());
   }
 
   /**

@@ -12,8 +12,7 @@ import java.util.stream.Stream;
  * @param index log index of the state
  * @param nodes every node that ever joined, by name
  * @param document the cluster document
- * @param suspensions suspended zones by name
- * @param targets suspended domains, sites, sources and accounts
+ * @param targets suspended zones, domains, sites, sources and accounts
  * @param actions automatic actions for receivers
  * @param drains draining nodes by name
  * @param members members of the cluster; {@link MemberList#NONE} if they were never changed
@@ -26,7 +25,6 @@ public record ClusterState(
     long index,
     Map<String, NodeRecord> nodes,
     ClusterDocument document,
-    Map<String, Suspension> suspensions,
     SuspendedTargets targets,
     AutomaticActionState actions,
     Map<String, NodeDrain> drains,
@@ -39,14 +37,12 @@ public record ClusterState(
       long index,
       Map<String, NodeRecord> nodes,
       ClusterDocument document,
-      Map<String, Suspension> suspensions,
       SuspendedTargets targets,
       long turn) {
     this(
         index,
         nodes,
         document,
-        suspensions,
         targets,
         AutomaticActionState.NONE,
         Map.of(),
@@ -55,19 +51,9 @@ public record ClusterState(
         turn);
   }
 
-  /** Creates a state in which only zones are suspended. */
-  public ClusterState(
-      long index,
-      Map<String, NodeRecord> nodes,
-      ClusterDocument document,
-      Map<String, Suspension> suspensions,
-      long turn) {
-    this(index, nodes, document, suspensions, SuspendedTargets.NONE, turn);
-  }
-
-  /** Creates a state without suspended zones. */
+  /** Creates a state without suspensions. */
   public ClusterState(long index, Map<String, NodeRecord> nodes, ClusterDocument document) {
-    this(index, nodes, document, Map.of(), 0);
+    this(index, nodes, document, SuspendedTargets.NONE, 0);
   }
 
   /** Returns whether the states differ only in the turn. */
@@ -75,7 +61,6 @@ public record ClusterState(
     return turn != other.turn
         && nodes.equals(other.nodes)
         && document.equals(other.document)
-        && suspensions.equals(other.suspensions)
         && targets == other.targets
         && actions.equals(other.actions)
         && drains.equals(other.drains)
@@ -89,7 +74,6 @@ public record ClusterState(
         index,
         nodes,
         document,
-        suspensions,
         targets,
         actions,
         next.active(nodes, members),

@@ -24,7 +24,6 @@ import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.FormatLevel;
-import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
 import io.mailraft.queue.store.Table.Removal;
@@ -41,8 +40,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * State machine of the control group: nodes with their leases, the cluster document, the suspended
- * zones, and the grants of rates and quotas.
+ * State machine of the control group: nodes with their leases, the cluster document, the key-value
+ * store, and the grants of rates and quotas.
  *
  * <p>The epoch of a lease is the log index of the join that created it, so epochs only grow. A
  * lease ends when the leader proposes its expiry after a full term, or when the next process of the
@@ -90,7 +89,7 @@ public final class ControlStateMachine implements ReplicatedState {
   private final List<Consumer<GrantQuota>> quotaListeners = new CopyOnWriteArrayList<>();
   private final List<GrantQuota> quotaGrants = new ArrayList<>();
   private final DocumentTable documents = new DocumentTable();
-  private final SuspensionTable suspensions = new SuspensionTable();
+
   private final KeyValueTable entries = new KeyValueTable();
   private final CachedEntries<SuspensionTarget, Suspension, SuspendedTargets> suspendedTargets =
       new CachedEntries<>(
@@ -125,15 +124,7 @@ public final class ControlStateMachine implements ReplicatedState {
         SlotTable.SLOTS,
         SlotTable.CLOCK,
         QuotaTable.QUOTAS,
-        SuspensionTable.TABLE,
         KeyValueTable.TABLE);
-  }
-
-  /** Returns the suspended zones of a state by name. */
-  public static Map<String, Suspension> suspensions(ReadView state) {
-    SuspensionTable table = new SuspensionTable();
-    table.load(state);
-    return table.suspensions();
   }
 
   /** Returns the state of this replica. */
@@ -231,7 +222,6 @@ public final class ControlStateMachine implements ReplicatedState {
           return true;
         });
     documents.load(store);
-    suspensions.load(store);
     entries.load();
     suspendedTargets.load(store);
     actions.load(store);
@@ -293,7 +283,6 @@ public final class ControlStateMachine implements ReplicatedState {
             index,
             Map.copyOf(present),
             documents.document(),
-            suspensions.suspensions(),
             suspendedTargets.current(),
             actions.current(),
             drains.current().active(present, members.current()),
@@ -338,14 +327,6 @@ public final class ControlStateMachine implements ReplicatedState {
         GrantQuota valid = quotas.apply(record.getGrantQuota(), batch);
         quotaGrants.add(valid);
         yield new ApplyResult.Accepted(at.index(), valid.getGrantsCount());
-      }
-      case SUSPEND_ZONE -> {
-        changed = true;
-        yield suspensions.suspend(record.getSuspendZone(), at, batch);
-      }
-      case RESUME_ZONE -> {
-        changed = true;
-        yield suspensions.resume(record.getResumeZone(), at, batch);
       }
       case WRITE_ENTRIES -> {
         ApplyResult result = entries.write(record.getWriteEntries(), at, batch);

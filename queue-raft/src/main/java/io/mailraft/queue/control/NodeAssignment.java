@@ -14,8 +14,7 @@ import java.util.stream.Collectors;
  * @param settings the parsed cluster document
  * @param assignments assignments of all nodes, once every node has applied them
  * @param connections number of connections that this node can use now, by zone
- * @param suspensions suspended zones by name
- * @param targets suspended domains, sites, sources and accounts
+ * @param targets suspended zones, domains, sites, sources and accounts
  * @param actions automatic actions for receivers
  * @param part returns the current share of this node in a connection limit, by counter and limit
  * @param notUnderstood settings of the document that this version does not know, one problem per
@@ -26,7 +25,6 @@ public record NodeAssignment(
     ClusterDocumentSettings settings,
     Assignments assignments,
     Map<String, Integer> connections,
-    Map<String, Suspension> suspensions,
     SuspendedTargets targets,
     ReceiverActions actions,
     ToIntBiFunction<String, Integer> part,
@@ -35,7 +33,7 @@ public record NodeAssignment(
   /** Returns the zones that no live node can serve, except suspended ones. */
   public Set<String> unservedZones() {
     return assignments.zones().entrySet().stream()
-        .filter(zone -> zone.getValue().isEmpty() && !suspensions.containsKey(zone.getKey()))
+        .filter(zone -> zone.getValue().isEmpty() && !targets.zones().contains(zone.getKey()))
         .map(Map.Entry::getKey)
         .collect(Collectors.toSet());
   }

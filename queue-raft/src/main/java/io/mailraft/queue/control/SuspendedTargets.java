@@ -13,10 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/**
- * Suspended domains, sites, sources and accounts. Zones are in {@link ClusterState#suspensions}.
- * Immutable.
- */
+/** Suspended zones, domains, sites, sources and accounts. Immutable. */
 public final class SuspendedTargets {
   /** No target was ever suspended. */
   public static final SuspendedTargets NONE = new SuspendedTargets(Map.of());
@@ -27,6 +24,7 @@ public final class SuspendedTargets {
           .as(Suspension::of, Suspension::toRow);
 
   private final Map<SuspensionTarget, Suspension> all;
+  private final Set<String> zones;
   private final List<String> sites;
   private final boolean hasAccounts;
 
@@ -36,16 +34,9 @@ public final class SuspendedTargets {
   public SuspendedTargets(Map<SuspensionTarget, Suspension> all) {
     // Map.copyOf needs quadratic time for names with the same hash.
     this.all = Collections.unmodifiableMap(new HashMap<>(all));
-    this.sites =
-        all.entrySet().stream()
-            .filter(entry -> entry.getKey().kind() == Kind.SITE && entry.getValue().isActive())
-            .map(entry -> entry.getKey().name())
-            .sorted()
-            .toList();
-    this.hasAccounts =
-        all.entrySet().stream()
-            .anyMatch(
-                entry -> entry.getKey().kind() == Kind.ACCOUNT && entry.getValue().isActive());
+    this.zones = Collections.unmodifiableSet(active(Kind.ZONE));
+    this.sites = active(Kind.SITE).stream().sorted().toList();
+    this.hasAccounts = !active(Kind.ACCOUNT).isEmpty();
   }
 
   /** Returns all suspensions, including ended ones. */
@@ -67,6 +58,11 @@ public final class SuspendedTargets {
         .filter(entry -> entry.getKey().kind() == kind && entry.getValue().isActive())
         .map(entry -> entry.getKey().name())
         .collect(Collectors.toSet());
+  }
+
+  /** Returns the names of the suspended zones. */
+  public Set<String> zones() {
+    return zones;
   }
 
   /** Returns the suspended site that has one of these MX hosts. */

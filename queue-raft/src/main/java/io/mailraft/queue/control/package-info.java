@@ -1,15 +1,14 @@
 /**
  * Control group: the Raft group that stores the nodes and their leases, the cluster document, and
- * the suspended zones.
+ * the key-value store.
  *
  * <h2>Purpose</h2>
  *
  * {@code ControlStateMachine} is the state machine. {@code DocumentTable} stores the cluster
- * document and its previous versions, {@code SuspensionTable} the suspended zones, and {@code
- * KeyValueTable} other small state. {@code LeaseExpirer} expires leases on the leader. {@code
- * Assignments} computes from this state which node serves which zone. {@code ShareHandover}
- * determines when a node can use a larger share. {@code AssignmentFollower} applies the assignment
- * of the local node.
+ * document and its previous versions, and {@code KeyValueTable} other small state, each kind in its
+ * {@code Namespace}. {@code LeaseExpirer} expires leases on the leader. {@code Assignments}
+ * computes from this state which node serves which zone. {@code ShareHandover} determines when a
+ * node can use a larger share. {@code AssignmentFollower} applies the assignment of the local node.
  *
  * <h2>Invariants</h2>
  *
@@ -40,7 +39,7 @@
  * <h2>Security</h2>
  *
  * Only the leader proposes the expiry of leases. Nodes can join, renew their leases, set the
- * cluster document, and suspend and resume zones.
+ * cluster document, and write to the key-value store.
  *
  * <h2>Known limits</h2>
  *

@@ -233,7 +233,7 @@ public final class AutomaticActions implements AutoCloseable {
     long until = clock.millis() + rule.duration().orElseThrow().toMillis();
     SuspensionTarget site =
         new SuspensionTarget(Kind.SITE, SitePattern.withoutPort(count.getSite()));
-    if (suspensions.suspend(site, AUTHOR, reason, until)) {
+    if (suspensions.find(site).isEmpty() && suspensions.suspend(site, AUTHOR, reason, until)) {
       LOG.warn("suspended target=\"{}\" author={} reason=\"{}\"", site, AUTHOR, reason);
       events.add(
           AddClusterEvent.newBuilder()

@@ -1,9 +1,6 @@
 package io.mailraft.queue.operation;
 
 import io.mailraft.api.log.EntryChange;
-import io.mailraft.api.log.Record;
-import io.mailraft.api.log.ResumeZone;
-import io.mailraft.api.log.SuspendZone;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.SuspendedTargets;
@@ -12,9 +9,7 @@ import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.LeaderClient;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -35,14 +30,17 @@ import org.slf4j.LoggerFactory;
 public final class Suspensions {
   private static final Logger LOG = LoggerFactory.getLogger(Suspensions.class);
 
-  /** Long enough for an election, and shorter than the timeout of the operator's command. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(8);
-
   /**
    * Maximum number of suspended domains, sites, sources and accounts, including ended ones. Domains
    * of suspended sites count.
    */
   static final int TARGETS_MAX = 20_000;
+
+  /**
+   * Maximum number of suspended zones: ten times the maximum number of zones in a document. Zones
+   * do not count towards the other limits, so that an operator can always stop mail.
+   */
+  static final int ZONES_MAX = 10_000;
 
   /**
    * Limit of the characters of active suspensions, because each status response has all of them.
@@ -58,19 +56,13 @@ public final class Suspensions {
   /** Maximum number of entries in one write. */
   private static final int WRITE_ENTRIES_MAX = 500;
 
-  private final LeaderClient client;
   private final ControlStateMachine stateMachine;
   private final KeyValueStore entries;
   private final InstantSource clock;
   private final AtomicBoolean tidying = new AtomicBoolean();
   private volatile Consumer<SuspensionTarget> timeOver = _ -> {};
 
-  public Suspensions(
-      LeaderClient client,
-      ControlStateMachine stateMachine,
-      KeyValueStore entries,
-      InstantSource clock) {
-    this.client = client;
+  public Suspensions(ControlStateMachine stateMachine, KeyValueStore entries, InstantSource clock) {
     this.stateMachine = stateMachine;
     this.entries = entries;
     this.clock = clock;
@@ -83,22 +75,14 @@ public final class Suspensions {
     timeOver = receiver;
   }
 
-  /** Returns the suspensions of zones by name, as applied by this node. */
-  public Map<String, Suspension> present() {
-    return stateMachine.current().suspensions();
-  }
-
   /**
    * Returns all active suspensions as applied by this node, sorted by kind and name. Domains that
    * were suspended with their site are left out.
    */
   public Map<SuspensionTarget, Suspension> active() {
     Map<SuspensionTarget, Suspension> active = new TreeMap<>();
-    ClusterState state = stateMachine.current();
-    state
-        .suspensions()
-        .forEach((zone, order) -> active.put(new SuspensionTarget(Kind.ZONE, zone), order));
-    state
+    stateMachine
+        .current()
         .targets()
         .all()
         .forEach(
@@ -112,13 +96,11 @@ public final class Suspensions {
 
   /** Returns the active suspension of a target. */
   public Optional<Suspension> find(SuspensionTarget target) {
-    return target.kind() == Kind.ZONE
-        ? Optional.ofNullable(present().get(target.name()))
-        : stateMachine.current().targets().find(target.kind(), target.name());
+    return stateMachine.current().targets().find(target.kind(), target.name());
   }
 
   /**
-   * Suspends a target.
+   * Suspends a target. A zone stays suspended even if it is removed from the cluster document.
    *
    * @param untilMillis time at which the suspension ends by itself, Unix milliseconds; 0: never
    * @return false if the target was already suspended; its suspension is unchanged then
@@ -127,18 +109,10 @@ public final class Suspensions {
    */
   public boolean suspend(SuspensionTarget target, String author, String reason, long untilMillis)
       throws QueueException {
-    if (target.kind() == Kind.ZONE) {
-      return order(
-          Record.newBuilder()
-              .setSuspendZone(
-                  SuspendZone.newBuilder()
-                      .setZone(target.name())
-                      .setAuthor(author)
-                      .setReason(reason)
-                      .setUntilMillis(untilMillis))
-              .build());
+    if (find(target).isPresent()) {
+      entries.catchUp(); // Another node can have resumed the target just now.
     }
-    if (listedChars() >= LISTED_CHARS_MAX) {
+    if (target.kind() != Kind.ZONE && listedChars() >= LISTED_CHARS_MAX) {
       throw new QueueException(
           Reason.INVALID,
           "limit of "
@@ -150,6 +124,7 @@ public final class Suspensions {
 
   private int listedChars() {
     return stateMachine.current().targets().all().entrySet().stream()
+        .filter(entry -> entry.getKey().kind() != Kind.ZONE)
         .filter(entry -> entry.getValue().isActive() && entry.getValue().site().isEmpty())
         .mapToInt(
             entry ->
@@ -161,7 +136,14 @@ public final class Suspensions {
   }
 
   private boolean put(SuspensionTarget target, Suspension order) throws QueueException {
-    if (stateMachine.current().targets().all().size() >= TARGETS_MAX) {
+    SuspendedTargets targets = stateMachine.current().targets();
+    if (target.kind() == Kind.ZONE) {
+      if (targets.zones().size() >= ZONES_MAX && find(target).isEmpty()) {
+        throw new QueueException(
+            Reason.INVALID,
+            "limit of suspended zones reached: " + ZONES_MAX + "; resume a zone first");
+      }
+    } else if (targets.all().size() - targets.zones().size() >= TARGETS_MAX) {
       throw new QueueException(
           Reason.INVALID,
           "limit of "
@@ -208,35 +190,33 @@ public final class Suspensions {
    * @throws QueueException if the result is unknown after the timeout; the change may still be
    *     applied later
    */
-  public boolean resume(SuspensionTarget target, String author, String reason)
-      throws QueueException {
-    if (target.kind() == Kind.ZONE) {
-      return order(
-          Record.newBuilder()
-              .setResumeZone(
-                  ResumeZone.newBuilder()
-                      .setZone(target.name())
-                      .setAuthor(author)
-                      .setReason(reason))
-              .build());
-    }
+  public boolean resume(SuspensionTarget target) throws QueueException {
     if (find(target).isEmpty()) {
-      return false;
+      entries.catchUp(); // Another node can have suspended the target just now.
     }
     long now = clock.millis();
-    var _ =
-        entries.update(
-            SuspendedTargets.NAMESPACE,
-            target.key(),
-            current -> current.map(value -> end(value, now)));
-    if (target.kind() == Kind.SITE) {
+    boolean changed =
+        entries
+            .update(
+                SuspendedTargets.NAMESPACE,
+                target.key(),
+                current -> current.flatMap(suspension -> ended(target, suspension, now)))
+            .changed();
+    if (changed && target.kind() == Kind.SITE) {
       tidy();
     }
-    return true;
+    return changed;
   }
 
-  private static Suspension end(Suspension order, long nowMillis) {
-    return order.isActive() ? order.ended(nowMillis) : order;
+  /**
+   * Returns what is kept of a suspension after its end. Nothing is kept for a zone, because the
+   * shards record in their logs which waiting time of a zone does not count.
+   */
+  private static Optional<Suspension> ended(
+      SuspensionTarget target, Suspension suspension, long nowMillis) {
+    return target.kind() == Kind.ZONE
+        ? Optional.empty()
+        : Optional.of(suspension.isActive() ? suspension.ended(nowMillis) : suspension);
   }
 
   /**
@@ -247,9 +227,8 @@ public final class Suspensions {
     long now = clock.millis();
     ClusterState state = stateMachine.current();
     boolean due =
-        state.suspensions().values().stream().anyMatch(choice -> choice.isOver(now))
-            || state.targets().all().entrySet().stream()
-                .anyMatch(entry -> next(entry, state.targets(), now).isPresent());
+        state.targets().all().entrySet().stream()
+            .anyMatch(entry -> next(entry, state.targets(), now).isPresent());
     if (due && entries.leading() && tidying.compareAndSet(false, true)) {
       Thread.ofVirtual()
           .name("suspensions")
@@ -291,12 +270,6 @@ public final class Suspensions {
    */
   private void tidy() throws QueueException {
     long now = clock.millis();
-    for (Map.Entry<String, Suspension> zone : present().entrySet()) {
-      if (zone.getValue().isOver(now)) {
-        resume(new SuspensionTarget(Kind.ZONE, zone.getKey()), "mailraft", "its time is over");
-        LOG.info("suspension ended: its time is over target=\"zone {}\"", zone.getKey());
-      }
-    }
     SuspendedTargets targets = stateMachine.current().targets();
     List<EntryChange> changes = new ArrayList<>();
     List<SuspensionTarget> over = new ArrayList<>();
@@ -327,16 +300,9 @@ public final class Suspensions {
         .get(SuspendedTargets.NAMESPACE, target.key())
         .map(
             row ->
-                step == Step.FORGET
-                    ? row.deletion()
-                    : row.replacement(end(row.value(), nowMillis)));
-  }
-
-  private boolean order(Record record) throws QueueException {
-    return switch (client.decide(record, TIMEOUT)) {
-      case ApplyResult.Accepted(long index, long changed) -> changed > 0;
-      case ApplyResult.Refused(long index, String detail) ->
-          throw new QueueException(Reason.INVALID, detail + " (log index " + index + ")");
-    };
+                ended(target, row.value(), nowMillis)
+                    .filter(_ -> step == Step.END)
+                    .map(row::replacement)
+                    .orElseGet(row::deletion));
   }
 }

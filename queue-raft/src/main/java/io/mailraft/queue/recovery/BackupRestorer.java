@@ -163,7 +163,7 @@ public final class BackupRestorer {
                           !restore.getWithoutSecrets()
                               || entry.getBackup() != EntryBackup.BACKUP_SECRET)
                   .toList());
-      case SET_DOCUMENT, SUSPEND_ZONE -> check(replicas.controlClient().decide(change, TIMEOUT));
+      case SET_DOCUMENT -> check(replicas.controlClient().decide(change, TIMEOUT));
       case STORE_CHUNK -> pending.add(submit(change.getStoreChunk().getId(), change));
       case STORE_MESSAGE -> {
         StoreMessage message = change.getStoreMessage();

@@ -5,10 +5,8 @@ import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.SetDocument;
-import io.mailraft.api.log.SuspendZone;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.queue.control.ClusterDocument;
-import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.DocumentHistory;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.MessageId;
@@ -58,7 +56,6 @@ public final class BackupWriter {
     try (Store.Frozen state = replicas.controlClient().group().freeze()) {
       output.begin();
       writeEntries(state, output, end);
-      writeSuspendedZones(state, output);
       // Last, because nodes create missing secrets as soon as the document needs them.
       writeDocuments(new DocumentHistory(state), output, end);
     }
@@ -114,21 +111,6 @@ public final class BackupWriter {
         end.setEntries(end.getEntries() + kept.size());
       }
       page = KeyValueTable.export(state, Optional.of(page.getLast()), ENTRIES_BYTES);
-    }
-  }
-
-  private static void writeSuspendedZones(Store.Frozen state, Output output)
-      throws IOException, InterruptedException {
-    for (var zone : ControlStateMachine.suspensions(state).entrySet()) {
-      output.add(
-          Record.newBuilder()
-              .setSuspendZone(
-                  SuspendZone.newBuilder()
-                      .setZone(zone.getKey())
-                      .setAuthor(zone.getValue().author())
-                      .setReason(zone.getValue().reason())
-                      .setUntilMillis(zone.getValue().untilMillis()))
-              .build());
     }
   }
 

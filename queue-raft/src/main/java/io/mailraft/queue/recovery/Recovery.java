@@ -2,12 +2,14 @@ package io.mailraft.queue.recovery;
 
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.SuspendZone;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.control.SuspendedTargets;
+import io.mailraft.queue.control.Suspension;
+import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.host.RaftRecovery;
 import io.mailraft.queue.raft.member.CurrentMembers;
@@ -206,27 +208,26 @@ public final class Recovery implements AutoCloseable {
     MemberList next = members.continuedBy(node, clock.millis());
     int number = control.current().node(node).map(NodeRecord::number).orElse(-1);
     Map<String, List<Record>> last = new TreeMap<>();
-    last.put(
-        "control",
-        new ArrayList<>(
-            List.of(
-                write(ControlStateMachine.MEMBERS.put(ControlStateMachine.MEMBERS_KEY, next, 0)))));
+    List<EntryChange> changes = new ArrayList<>();
+    changes.add(ControlStateMachine.MEMBERS.put(ControlStateMachine.MEMBERS_KEY, next, 0));
     if (suspend) {
-      zones().forEach(zone -> last.get("control").add(suspension(zone, author)));
+      zones().stream()
+          .filter(zone -> !control.current().targets().zones().contains(zone))
+          .forEach(zone -> changes.add(suspension(zone, author)));
     }
+    last.put("control", List.of(write(changes)));
     for (Shard shard : shards) {
       last.put("shard-" + shard.number(), shard.endLeases(number));
     }
     return storage.complete(next, group -> last.getOrDefault(group, List.of()));
   }
 
-  private Record write(EntryChange change) {
-    return Record.newBuilder()
-        .setWriteEntries(
-            WriteEntries.newBuilder()
-                .setToken(ThreadLocalRandom.current().nextLong())
-                .addChanges(KeyValueTable.overwriting(storage.view("control"), change)))
-        .build();
+  private Record write(List<EntryChange> changes) {
+    WriteEntries.Builder write =
+        WriteEntries.newBuilder().setToken(ThreadLocalRandom.current().nextLong());
+    changes.forEach(
+        change -> write.addChanges(KeyValueTable.overwriting(storage.view("control"), change)));
+    return Record.newBuilder().setWriteEntries(write).build();
   }
 
   /** Returns the names of the zones with open deliveries. */
@@ -245,14 +246,11 @@ public final class Recovery implements AutoCloseable {
     return zones;
   }
 
-  private static Record suspension(String zone, String author) {
-    return Record.newBuilder()
-        .setSuspendZone(
-            SuspendZone.newBuilder()
-                .setZone(zone)
-                .setAuthor(author)
-                .setReason("recovery from the loss of a majority"))
-        .build();
+  private EntryChange suspension(String zone, String author) {
+    return SuspendedTargets.NAMESPACE.put(
+        new SuspensionTarget(SuspensionTarget.Kind.ZONE, zone).key(),
+        new Suspension(author, "recovery from the loss of a majority", clock.millis()),
+        0);
   }
 
   /** Deletes everything that was prepared, unless it is in place. */

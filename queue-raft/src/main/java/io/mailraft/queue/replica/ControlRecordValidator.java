@@ -23,9 +23,8 @@ final class ControlRecordValidator {
    */
   static void check(Record record) {
     switch (record.getKindCase()) {
-      case JOIN_NODE, RENEW, RESUME_ZONE -> {}
+      case JOIN_NODE, RENEW -> {}
       case SET_DOCUMENT -> document(record.getSetDocument());
-      case SUSPEND_ZONE -> zone(record.getSuspendZone().getZone());
       case WRITE_ENTRIES -> entries(record.getWriteEntries());
       case STORE_MESSAGE,
           STORE_CHUNK,
@@ -61,13 +60,6 @@ final class ControlRecordValidator {
     if (document.getRestoredVersion() > VERSION_MAX) {
       throw new IllegalArgumentException(
           "invalid version of a restored document: " + document.getRestoredVersion());
-    }
-  }
-
-  /** Suspended zones share their table with the key-value store, whose keys begin with NUL. */
-  private static void zone(String name) {
-    if (name.isEmpty() || name.indexOf('\0') >= 0) {
-      throw new IllegalArgumentException("the name of a zone is empty or contains NUL");
     }
   }
 

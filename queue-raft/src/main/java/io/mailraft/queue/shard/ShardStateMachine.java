@@ -365,15 +365,7 @@ final class ShardStateMachine implements ReplicatedState {
         yield new ApplyResult.Accepted(at.index(), 0);
       }
       case CHECKSUM, RAISE_LEVEL -> new ApplyResult.Accepted(at.index(), 0);
-      case JOIN_NODE,
-          RENEW,
-          EXPIRE_LEASE,
-          SET_DOCUMENT,
-          GRANT_SLOTS,
-          GRANT_QUOTA,
-          SUSPEND_ZONE,
-          RESUME_ZONE,
-          WRITE_ENTRIES ->
+      case JOIN_NODE, RENEW, EXPIRE_LEASE, SET_DOCUMENT, GRANT_SLOTS, GRANT_QUOTA, WRITE_ENTRIES ->
           throw new ApplyException(
               "unexpected control group record in the log of a shard: " + record.getKindCase());
       case KIND_NOT_SET ->

@@ -132,7 +132,7 @@ final class UnattemptedExpiryTask {
     if (!waiting) {
       return;
     }
-    Set<String> suspended = control.get().suspensions().keySet();
+    Set<String> suspended = control.get().targets().zones();
     long now = nowMillis.getAsLong();
     long last = Math.max(stateMachine.expiryClock().checkMillis(), lastEndMillis);
     boolean outage = now - last > outageMillis;

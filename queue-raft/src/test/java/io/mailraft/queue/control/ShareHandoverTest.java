@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZonePool;
@@ -69,7 +70,8 @@ final class ShareHandoverTest {
   }
 
   private static ClusterState at(ClusterState view, long turn) {
-    return new ClusterState(view.index(), view.nodes(), view.document(), Map.of(), turn);
+    return new ClusterState(
+        view.index(), view.nodes(), view.document(), SuspendedTargets.NONE, turn);
   }
 
   private static int connections(Assignments assignments, String zone, String node) {
@@ -290,6 +292,19 @@ final class ShareHandoverTest {
     assertThat(after.excludedAddresses()).containsExactly("192.0.2.1");
   }
 
+  @Test
+  void no_node_serves_a_suspended_zone() throws Exception {
+    NodeRecord node = new NodeRecord(0, "n1", 1, 5, NodeAddresses.getDefaultInstance());
+    SuspensionTarget bulk = new SuspensionTarget(SuspensionTarget.Kind.ZONE, "bulk");
+    SuspendedTargets targets = new SuspendedTargets(Map.of(bulk, new Suspension("ann", "test", 1)));
+    Assignments assignments =
+        Assignments.of(
+            new ClusterState(9, Map.of("n1", node), ClusterDocument.NONE, targets, 0),
+            ClusterDocumentYaml.parse("zones: { bulk: {}, news: {} }", "test"));
+    assertThat(assignments.share("bulk", "n1")).isEmpty();
+    assertThat(assignments.share("news", "n1")).isPresent();
+  }
+
   private static SuspendedTargets suspended(String source) {
     return new SuspendedTargets(
         Map.of(
@@ -303,7 +318,7 @@ final class ShareHandoverTest {
     Map<String, NodeRecord> nodes =
         Map.of("n1", node(1, 5, "192.0.2.1"), "n2", node(2, 6, "192.0.2.2"));
     ClusterDocument document = new ClusterDocument(2, "", "", 0);
-    return Assignments.of(new ClusterState(1, nodes, document, Map.of(), suspended, 0), settings)
+    return Assignments.of(new ClusterState(1, nodes, document, suspended, 0), settings)
         .zones()
         .getOrDefault(zone, List.of())
         .stream()
@@ -333,8 +348,7 @@ final class ShareHandoverTest {
     ClusterDocumentSettings settings = settings(zone("bulk", 40, "n1"));
     Map<String, NodeRecord> nodes = Map.of("n1", node(1, 5, "192.0.2.1"));
     for (String source : List.of("n1", "192.0.2.1")) {
-      ClusterState state =
-          new ClusterState(1, nodes, ClusterDocument.NONE, Map.of(), suspended(source), 0);
+      ClusterState state = new ClusterState(1, nodes, ClusterDocument.NONE, suspended(source), 0);
       assertThat(Assignments.of(state, settings).zonesWithSuspendedSources())
           .as(source)
           .isEqualTo(Map.of("bulk", Set.of(source)));
@@ -353,7 +367,6 @@ final class ShareHandoverTest {
                 1,
                 nodes,
                 ClusterDocument.NONE,
-                Map.of(),
                 new SuspendedTargets(Map.of(source, new Suspension("ann", "blocklisted", 1))),
                 0),
             settings);

@@ -8,6 +8,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
+import io.mailraft.queue.control.SuspendedTargets;
+import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.MessageId;
@@ -18,17 +20,21 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Suspended domains, sites and accounts, from the suspension to the claims. */
+/** Suspended zones, domains, sites and accounts, from the suspension to the claims. */
 @Tag("slow")
 class SuspensionsTest {
   private static final SuspensionTarget ACCOUNT = new SuspensionTarget(Kind.ACCOUNT, "shop");
   private static final SuspensionTarget DOMAIN = new SuspensionTarget(Kind.DOMAIN, "a.example");
   private static final SuspensionTarget SITE = new SuspensionTarget(Kind.SITE, "*.mx.example");
+
+  private static final SuspensionTarget ZONE = new SuspensionTarget(Kind.ZONE, "bulk");
 
   @TempDir private Path directory;
 
@@ -77,13 +83,86 @@ class SuspensionsTest {
       assertThat(cluster.deliveredTimes(toDomain, 1)).isZero();
       assertThat(cluster.deliveredTimes(ofAccount, 1)).isZero();
 
-      assertThat(queue.suspensions().resume(ACCOUNT, "ann", "settled")).isTrue();
+      assertThat(queue.suspensions().resume(ACCOUNT)).isTrue();
       awaitDelivered(cluster, ofAccount);
       assertThat(cluster.deliveredTimes(toDomain, 1)).isZero();
-      assertThat(queue.suspensions().resume(DOMAIN, "ann", "settled")).isTrue();
-      assertThat(queue.suspensions().resume(DOMAIN, "ann", "settled")).isFalse();
+      assertThat(queue.suspensions().resume(DOMAIN)).isTrue();
+      assertThat(queue.suspensions().resume(DOMAIN)).isFalse();
       awaitDelivered(cluster, toDomain);
     }
+  }
+
+  @Test
+  void i10_the_first_suspension_of_a_zone_is_kept_through_a_restart_until_it_is_resumed()
+      throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      cluster.startAll();
+      Suspensions suspensions = cluster.queue("n1").suspensions();
+      long before = cluster.now().toEpochMilli();
+      assertThat(suspensions.suspend(ZONE, "ann", "complaints", 0)).isTrue();
+      Suspension first = suspensions.find(ZONE).orElseThrow();
+      assertThat(first).isEqualTo(new Suspension("ann", "complaints", first.stampMillis()));
+      assertThat(first.stampMillis()).isBetween(before, cluster.now().toEpochMilli());
+      assertThat(suspensions.suspend(ZONE, "bob", "other", 0)).isFalse();
+
+      cluster.stop("n1");
+      cluster.startAll();
+      suspensions = cluster.queue("n1").suspensions();
+      assertThat(suspensions.active()).isEqualTo(Map.of(ZONE, first));
+      assertThat(suspensions.resume(ZONE)).isTrue();
+      assertThat(suspensions.resume(ZONE)).isFalse();
+      assertThat(cluster.queue("n1").entries().all(SuspendedTargets.NAMESPACE, "")).isEmpty();
+    }
+  }
+
+  @Test
+  void i10_a_change_through_one_node_follows_that_through_another_one() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
+      cluster.startAll();
+      for (int i = 0; i < 30; i++) {
+        Suspensions one = cluster.queue("n" + (1 + i % 3)).suspensions();
+        Suspensions other = cluster.queue("n" + (1 + (i + 1) % 3)).suspensions();
+        assertThat(one.suspend(ZONE, "ann", "asked", 0)).isTrue();
+        assertThat(other.resume(ZONE)).isTrue();
+        assertThat(one.suspend(ZONE, "ann", "again", 0)).isTrue();
+        assertThat(other.resume(ZONE)).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void i13_zones_and_other_targets_have_separate_limits() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      cluster.startAll();
+      Queue queue = cluster.queue("n1");
+      Suspensions suspensions = queue.suspensions();
+      Suspension active = new Suspension("ann", "test", 1);
+      store(queue, Kind.ZONE, Suspensions.ZONES_MAX - 1, active);
+      store(
+          queue,
+          Kind.DOMAIN,
+          Suspensions.TARGETS_MAX - 1,
+          active.ended(cluster.now().toEpochMilli()));
+
+      assertThat(suspensions.suspend(DOMAIN, "ann", "test", 0)).isTrue();
+      assertThatThrownBy(() -> suspensions.suspend(ACCOUNT, "ann", "test", 0))
+          .hasMessageStartingWith("limit of 20000 suspensions reached");
+      assertThat(suspensions.suspend(ZONE, "ann", "test", 0)).isTrue();
+      assertThatThrownBy(
+              () -> suspensions.suspend(new SuspensionTarget(Kind.ZONE, "more"), "ann", "test", 0))
+          .hasMessage("limit of suspended zones reached: 10000; resume a zone first");
+    }
+  }
+
+  private static void store(Queue queue, Kind kind, int count, Suspension suspension)
+      throws QueueException {
+    queue
+        .entries()
+        .overwrite(
+            IntStream.range(0, count)
+                .mapToObj(n -> new SuspensionTarget(kind, "t" + n).key())
+                .map(key -> SuspendedTargets.NAMESPACE.put(key, suspension, 0))
+                .toList());
   }
 
   @Test
@@ -103,10 +182,8 @@ class SuspensionsTest {
           .hasMessageContaining("1000000 characters");
       assertThat(suspensions.suspend(new SuspensionTarget(Kind.ZONE, "default"), "ann", "asked", 0))
           .isTrue();
-      assertThat(suspensions.resume(DOMAIN, "ann", "settled")).isTrue();
-      assertThat(
-              suspensions.resume(
-                  new SuspensionTarget(Kind.ACCOUNT, "a".repeat(99) + 0), "ann", "settled"))
+      assertThat(suspensions.resume(DOMAIN)).isTrue();
+      assertThat(suspensions.resume(new SuspensionTarget(Kind.ACCOUNT, "a".repeat(99) + 0)))
           .isTrue();
       assertThat(suspensions.suspend(ACCOUNT, "ann", "complaints", 0)).isTrue();
     }

@@ -110,7 +110,7 @@ class KeyValueStoreTest {
       cluster.stop("n1");
       cluster.startAll();
       assertThat(cluster.queue("n1").entries().value(FRUIT, "apple")).contains("green");
-      assertThat(cluster.queue("n1").suspensions().present()).containsOnlyKeys("bulk");
+      assertThat(cluster.queue("n1").cluster().targets().zones()).containsExactly("bulk");
     }
   }
 

@@ -61,7 +61,7 @@ class ExpiryTaskTest {
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final List<Record> proposed = new ArrayList<>();
   private UnattemptedExpiryTask task = task();
-  private Map<String, Suspension> suspensions = Map.of();
+
   private SuspendedTargets targets = SuspendedTargets.NONE;
   private long nowMillis = 1_800_000_000_000L;
   private long index;
@@ -90,8 +90,7 @@ class ExpiryTaskTest {
   }
 
   private ClusterState control() {
-    return new ClusterState(
-        1, Map.of(), new ClusterDocument(0, "", "", 0), suspensions, targets, 0);
+    return new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0), targets, 0);
   }
 
   private boolean commit(Record.Builder record) {
@@ -295,9 +294,13 @@ class ExpiryTaskTest {
   void a_suspended_zone_stops_expiry_and_its_waiting_time_starts_again_when_it_is_resumed()
       throws InterruptedException {
     DeliveryId delivery = store();
-    suspensions = Map.of(LANE.zone(), new Suspension("ops", "complaints", 1));
+    targets =
+        new SuspendedTargets(
+            Map.of(
+                new SuspensionTarget(SuspensionTarget.Kind.ZONE, LANE.zone()),
+                new Suspension("ops", "complaints", 1)));
     pass(LIMIT.multipliedBy(5));
-    suspensions = Map.of();
+    targets = SuspendedTargets.NONE;
     // A new leader, which does not know the suspension.
     task = task();
     pass(LIMIT.minusMinutes(5));

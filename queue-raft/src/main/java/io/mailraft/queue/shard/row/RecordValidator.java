@@ -77,8 +77,6 @@ public final class RecordValidator {
           SET_DOCUMENT,
           GRANT_SLOTS,
           GRANT_QUOTA,
-          SUSPEND_ZONE,
-          RESUME_ZONE,
           WRITE_ENTRIES,
           CHECKSUM,
           RAISE_LEVEL,
