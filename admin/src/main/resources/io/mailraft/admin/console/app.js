@@ -3,31 +3,10 @@ import { Component, render } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { get, paths, remove, signIn, signInWithPassword, whenSignedOut } from "./api.js";
 import { useCall, useLiveState } from "./live.js";
-import { Deliveries } from "./pages/deliveries.js";
-import { Domains } from "./pages/domains.js";
-import { Message } from "./pages/message.js";
-import { Messages, SearchForm } from "./pages/messages.js";
-import { Operations } from "./pages/operations.js";
-import { Overview } from "./pages/overview.js";
-import { Queue } from "./pages/queue.js";
-import { Settings } from "./pages/settings.js";
-import { Sites } from "./pages/sites.js";
-import { Zones } from "./pages/zones.js";
+import { SearchForm } from "./pages/messages.js";
 import { link, useRoute } from "./router.js";
+import { pageOf } from "./routes.js";
 import { Cluster, Empty, Field, Problem, clean, html, useAction } from "./ui.js";
-
-/** Pages by the first part of the address, with the entry of the menu that contains them. */
-const PAGES = {
-  "": [Overview, "Overview"],
-  queue: [Queue, "Queue"],
-  deliveries: [Deliveries, "Queue"],
-  operations: [Operations, "Queue"],
-  messages: [Messages, "Messages"],
-  sites: [Sites, "Sites"],
-  zones: [Zones, "Sites"],
-  domains: [Domains, "Domains"],
-  settings: [Settings, "Settings"],
-};
 
 const MENU = [["Overview", []], ["Queue", ["queue"]], ["Messages", ["messages"]], ["Sites", ["sites"]], ["Domains", ["domains"]], ["Settings", ["settings"]]];
 
@@ -95,8 +74,7 @@ function Console({ user }) {
   const status = useCall(paths.status(), true);
   const main = useRef();
   const address = route.path.join("/");
-  const [Page, entry] = PAGES[route.path[0] ?? ""] ?? [NotFound, ""];
-  const Shown = Page === Messages && route.path.length > 1 ? Message : Page;
+  const [Page, entry] = pageOf(route.path) ?? [NotFound, ""];
 
   const first = useRef(true);
   useEffect(() => {
@@ -130,7 +108,7 @@ function Console({ user }) {
       <${Header} entry=${entry} user=${user} cluster=${cluster.cluster} />
       <main ref=${main} id="main" tabindex="-1">
         <${Problem} error=${status.error} />
-        <${ErrorBoundary} key=${address}><${Shown} route=${route} /><//>
+        <${ErrorBoundary} key=${address}><${Page} route=${route} name=${route.path[1]} /><//>
       </main>
     <//>
   `;

@@ -46,6 +46,8 @@ export function useRoute() {
   useEffect(() => {
     const update = () => setRoute(currentRoute());
     addEventListener("hashchange", update);
+    // The address can have changed since the first rendering.
+    update();
     return () => removeEventListener("hashchange", update);
   }, []);
   return route;

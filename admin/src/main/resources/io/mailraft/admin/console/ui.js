@@ -300,7 +300,7 @@ export function DialogButton({ text, label, title = text, submit = text, tone, a
     }
   };
   return html`
-    <button type="button" class=${tone} aria-label=${label} onClick=${() => setOpen(true)}>${text}</button>
+    <button type="button" class=${tone} aria-label=${label} aria-haspopup="dialog" onClick=${() => setOpen(true)}>${text}</button>
     ${open &&
     html`
       <${Dialog} title=${title} onClose=${close} onSubmit=${act}>

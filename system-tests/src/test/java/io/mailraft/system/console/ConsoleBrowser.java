@@ -39,6 +39,10 @@ final class ConsoleBrowser implements AutoCloseable {
   private static final List<String> OPTIONS =
       List.of("--disable-gpu", "--disable-background-networking", "--disable-component-update");
 
+  /** Script that loads the route table, whose directory has the hash of all files in its name. */
+  private static final String ROUTES_MODULE =
+      "import(new URL('routes.js', document.querySelector('script[type=module]').src))";
+
   private final Playwright playwright;
   private final Browser browser;
   private final BrowserContext context;
@@ -150,6 +154,59 @@ final class ConsoleBrowser implements AutoCloseable {
     page.navigate(address + "#/" + path);
     page.locator("main h1").first().waitFor();
     PlaywrightAssertions.assertThat(page.getByText("Loading…")).hasCount(0);
+  }
+
+  /**
+   * Calls the admin API in the session of the console, and fails unless the status is 200.
+   *
+   * @param path part of the path after {@code /v1/admin/}
+   * @param json body; single quotes are replaced by double quotes
+   */
+  void call(String method, String path, String json) {
+    Object failure =
+        page.evaluate(
+            """
+            async ([method, path, body]) => {
+              const headers = { "Content-Type": "application/json", "X-Mailraft-Console": "1" };
+              const response = await fetch("/v1/admin/" + path, { method, headers, body });
+              return response.ok ? "" : response.text();
+            }
+            """,
+            List.of(method, path, json.replace('\'', '"')));
+    assertThat(failure).as("%s %s", method, path).isEqualTo("");
+  }
+
+  /** Returns the addresses in the route table of the console, like {@code zones/*}. */
+  List<String> routes() {
+    return strings("async () => [...(await %s).ROUTES.keys()]".formatted(ROUTES_MODULE));
+  }
+
+  /**
+   * Returns the defects of the shown page: values that a script has failed to format, in texts and
+   * attributes, failed calls, and links to no page.
+   */
+  List<String> defects() {
+    return strings(
+        """
+        async () => {
+          const { pageOf } = await %s;
+          const all = (selector) => [...document.querySelectorAll(selector)];
+          // The base64 of a DKIM key can contain any word.
+          const markup = (document.title + document.body.innerHTML).replace(/p=[\\w+/=" ]+/g, "");
+          const values = markup.matchAll(/.{0,60}(undefined|NaN|\\bnull\\b(?! MX)|Infinity|Invalid Date|\\[object \\w+\\]).{0,30}/g);
+          const paths = all("a[href^='#/']").map((link) => link.hash.slice(2).split("?")[0]);
+          return [
+            ...[...values].map((match) => "unformatted value: " + match[0]),
+            ...all("[role=alert]").map((alert) => "error: " + alert.textContent),
+            ...paths.filter((path) => !pageOf(path.split("/"))).map((path) => "link to no page: " + path),
+          ];
+        }
+        """
+            .formatted(ROUTES_MODULE));
+  }
+
+  private List<String> strings(String script) {
+    return ((List<?>) page.evaluate(script)).stream().map(String.class::cast).toList();
   }
 
   Locator button(String name) {

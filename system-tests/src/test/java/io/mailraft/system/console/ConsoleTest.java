@@ -10,6 +10,7 @@ import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
+import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
@@ -20,7 +21,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,24 +39,16 @@ class ConsoleTest {
   /** Markup, a mark that reverses the text after it, and an escape code of terminals. */
   private static final String HOSTILE = "<img src=x onerror=alert(1)> \u202egnp.exe \u001b[31m";
 
-  private static final List<String> PAGES =
-      List.of(
-          "",
-          "queue",
-          "deliveries?domain=refused.example",
-          "operations",
-          "messages?q=exe",
-          "sites",
-          "zones",
-          "zones/default",
-          "domains",
-          "settings/document",
-          "settings/accounts",
-          "settings/webhooks",
-          "settings/suppressions",
-          "settings/audit");
+  /**
+   * Visit of a route.
+   *
+   * @param address part of the address after {@code #/}
+   * @param text text that the page shows only with its data
+   */
+  private record Visit(String address, String text) {}
 
   private SmtpSink sink;
+  private FakeDnsServer dns;
   private LocalCluster cluster;
   private NodeProcess node;
   private HttpCalls http;
@@ -74,7 +70,16 @@ class ConsoleTest {
                                   : SinkAction.PROCEED;
                           default -> SinkAction.PROCEED;
                         }));
-    cluster = LocalCluster.create(LocalCluster.Options.of(1, sink.port()));
+    dns = FakeDnsServer.start();
+    String settings =
+        """
+        dns: { servers: ["127.0.0.1:%d"] }
+        webhooks:
+          endpoints:
+            shop: { url: "https://shop.example.com/mail-events", secret: shop-webhook }
+        """
+            .formatted(dns.port());
+    cluster = LocalCluster.create(LocalCluster.Options.of(1, sink.port()).withSettings(settings));
     node = cluster.node("n1");
     cluster.startAll(ClusterRun.TIMEOUT);
     http = new HttpCalls(node);
@@ -97,6 +102,9 @@ class ConsoleTest {
     }
     if (sink != null) {
       sink.close();
+    }
+    if (dns != null) {
+      dns.close();
     }
   }
 
@@ -121,16 +129,85 @@ class ConsoleTest {
   }
 
   @Test
-  void untrusted_text_stays_text_on_every_accessible_page() throws Exception {
+  void each_route_shows_its_data_without_defects_and_is_accessible() throws Exception {
+    createData();
     String id = send("eve@refused.example");
-    for (String path : PAGES) {
-      check(path);
+    String reply = "451 4.7.1 <img src=x";
+    String subject = "<img src=x onerror=alert(1)> U+202Egnp.exe";
+    Map<String, Visit> visits = new TreeMap<>();
+    visits.put("", new Visit("", "Webhook shop fails"));
+    visits.put("queue", new Visit("queue", "refused.example"));
+    visits.put("deliveries", new Visit("deliveries?domain=refused.example", reply));
+    visits.put("operations", new Visit("operations", "wrong price"));
+    visits.put("messages", new Visit("messages?q=exe", subject));
+    visits.put("messages/*", new Visit("messages/" + id, reply));
+    visits.put("sites", new Visit("sites", "127.0.0.1:" + sink.port()));
+    visits.put("sites/*", new Visit("sites/127.0.0.1%3A" + sink.port() + "?zone=default", reply));
+    visits.put("zones", new Visit("zones", "refuses our mail"));
+    visits.put("zones/*", new Visit("zones/default", "addresses of the node"));
+    visits.put("domains", new Visit("domains", "mail2026"));
+    visits.put("domains/*", new Visit("domains/example.com", "has no SPF record"));
+    visits.put("settings", new Visit("settings", "Review changes"));
+    visits.put("settings/document", new Visit("settings/document", "Review changes"));
+    visits.put("settings/accounts", new Visit("settings/accounts", "shop.example"));
+    visits.put("settings/webhooks", new Visit("settings/webhooks", "/mail-events"));
+    visits.put("settings/suppressions", new Visit("settings/suppressions", "asked by phone"));
+    visits.put("settings/audit", new Visit("settings/audit", "refuses our mail"));
+    assertThat(visits.keySet())
+        .as("each route in routes.js needs a visit")
+        .containsExactlyInAnyOrderElementsOf(console.routes());
+    for (Visit visit : visits.values()) {
+      check(visit);
     }
-    check("sites/127.0.0.1%3A" + sink.port() + "?zone=default");
-    assertThat(page.locator("main")).containsText("451 4.7.1 <img src=x");
-    check("messages/" + id);
-    assertThat(page.locator("h1")).containsText("<img src=x onerror=alert(1)> U+202Egnp.exe");
-    assertThat(page.locator(".waiting")).containsText("451 4.7.1 <img src=x");
+    console.show("messages/" + id);
+    assertThat(page.locator("h1")).containsText(subject);
+    assertThat(page.locator(".waiting")).containsText(reply);
+  }
+
+  /** Creates an entry for each list of the console. */
+  private void createData() throws Exception {
+    send("one@refused.example&to=two@example.net");
+    console.call(
+        "PUT",
+        "accounts/shop",
+        "{'account': {'roles': ['SEND'], 'domains': ['shop.example']}, 'create': true}");
+    console.call("POST", "accounts/shop/keys", "{'name': 'orders', 'roles': ['SEND']}");
+    console.call("POST", "dkim-keys", "{'domain': 'example.com', 'selector': 'mail2026'}");
+    console.call(
+        "POST",
+        "suppressions",
+        "{'entries': [{'address': 'zoe@example.net', 'reason': 'asked by phone'}]}");
+    console.call(
+        "POST",
+        "suspensions",
+        "{'order': 'ZONE_SUSPEND', 'kind': 'domain', 'zone': 'example.org',"
+            + " 'reason': 'refuses our mail', 'duration': '2h'}");
+    console.call(
+        "POST",
+        "operations",
+        "{'action': 'cancel', 'selection': {'tags': ['spring']}, 'reason': 'wrong price'}");
+  }
+
+  @Test
+  void the_search_for_defects_finds_each_kind() {
+    console.show("zones");
+    page.evaluate(
+        """
+        () => {
+          const add = (name, properties) =>
+            document.body.append(Object.assign(document.createElement(name), { className: "seeded" }, properties));
+          const space = " ".repeat(100);
+          add("p", { textContent: `${{}.missing}${space}` });
+          add("p", { title: `${{}}${space}` });
+          add("p", { textContent: `${0 / 0} s` });
+          add("p", { role: "alert", textContent: "failed call" });
+          add("a", { href: "#/settings/missing" });
+        }
+        """);
+    List<String> defects = console.defects();
+    page.evaluate("document.querySelectorAll('.seeded').forEach((element) => element.remove())");
+    assertThat(String.join("\n", defects))
+        .contains("undefined", "[object Object]", "NaN", "failed call", "settings/missing");
   }
 
   @Test
@@ -140,8 +217,13 @@ class ConsoleTest {
     }
   }
 
-  private void check(String path) throws Exception {
+  private void check(Visit visit) throws Exception {
+    String path = visit.address();
     console.show(path);
+    console.assertNoProblems();
+    assertThat(page.locator("main")).containsText(visit.text());
+    assertThat(console.defects()).as(path).isEmpty();
+    checkDialogs(path);
     assertThat(page.locator("[src=x]")).hasCount(0);
     String name = path.isEmpty() ? "overview" : path.replaceAll("[^A-Za-z0-9]+", "-");
     console.setTheme(ColorScheme.LIGHT);
@@ -159,6 +241,19 @@ class ConsoleTest {
                 page.evaluate("document.documentElement.scrollWidth <= innerWidth"), true));
     console.savePicture(name + "-phone");
     page.setViewportSize(1300, 900);
+  }
+
+  /** Opens the dialog of each button, but only one for buttons with the same text. */
+  private void checkDialogs(String path) {
+    Locator buttons = page.locator("main [aria-haspopup=dialog]");
+    for (String text : new TreeSet<>(buttons.allTextContents())) {
+      buttons.filter(new Locator.FilterOptions().setHasText(text.strip())).first().click();
+      assertThat(page.locator("dialog")).isVisible();
+      assertThat(page.getByText("Loading…")).hasCount(0);
+      assertThat(console.defects()).as("%s, dialog %s", path, text).isEmpty();
+      page.keyboard().press("Escape");
+      assertThat(page.locator("dialog")).hasCount(0);
+    }
   }
 
   @Test

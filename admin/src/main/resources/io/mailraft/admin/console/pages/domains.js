@@ -10,11 +10,7 @@ const ALGORITHMS = [
   ["ed25519", "Ed25519, in addition to RSA"],
 ];
 
-export function Domains({ route }) {
-  return route.path.length > 1 ? html`<${Domain} key=${route.path[1]} name=${route.path[1]} />` : html`<${DomainList} />`;
-}
-
-function DomainList() {
+export function Domains() {
   const call = useCall(paths.keys());
   const [name, setName] = useState("");
   const show = (event) => {
@@ -54,7 +50,7 @@ function DomainTable({ keys }) {
   `;
 }
 
-function Domain({ name }) {
+export function Domain({ name }) {
   const check = useCall(paths.domainCheck(name));
   const keys = useCall(paths.keys({ domain: name }));
   return html`
@@ -63,7 +59,7 @@ function Domain({ name }) {
     <section aria-labelledby="checks">
       <h2 id="checks">Requirements of receivers</h2>
       ${!check.data && !check.error && html`<p class="muted">The check takes up to 8 seconds.</p>`}
-      <${Result} call=${check}>${(data) => html`<${Findings} findings=${data.findings} />`}<//>
+      <${Result} call=${check}>${(data) => html`<${Findings} findings=${data.checks} />`}<//>
       <p><button type="button" onClick=${check.reload}>Check again</button></p>
     </section>
     <section aria-labelledby="keys">

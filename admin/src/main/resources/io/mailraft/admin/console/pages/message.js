@@ -9,8 +9,7 @@ import { WaitingPanel } from "../waiting.js";
 
 const EVENTS_PAGE = 1000;
 
-export function Message({ route }) {
-  const id = route.path[1];
+export function Message({ route, name: id }) {
   const message = useCall(paths.message(id));
   const why = useCall(paths.why(id), true);
   // The timeline is read again whenever the state of a delivery changes.

@@ -7,7 +7,8 @@ import { ClusterDocument } from "./settings/document.js";
 import { Suppressions } from "./settings/suppressions.js";
 import { Webhooks } from "./settings/webhooks.js";
 
-const PARTS = {
+/** Titles and pages by the second part of the address. */
+export const SETTINGS = {
   document: ["Cluster document", ClusterDocument],
   accounts: ["Accounts", Accounts],
   webhooks: ["Webhooks", Webhooks],
@@ -15,12 +16,11 @@ const PARTS = {
   audit: ["Audit log", Audit],
 };
 
-export function Settings({ route }) {
-  const name = route.path[1] in PARTS ? route.path[1] : "document";
-  const [, Part] = PARTS[name];
+export function Settings({ route, name = "document" }) {
+  const [, Part] = SETTINGS[name];
   return html`
     <h1>Settings</h1>
-    <${Tabs} label="Settings" items=${Object.entries(PARTS).map(([part, [text]]) => [text, link(["settings", part]), part === name])} />
+    <${Tabs} label="Settings" items=${Object.entries(SETTINGS).map(([part, [text]]) => [text, link(["settings", part]), part === name])} />
     <${Part} route=${route} />
   `;
 }

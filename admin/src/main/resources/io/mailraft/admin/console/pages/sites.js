@@ -13,12 +13,7 @@ export const SiteTabs = ({ page }) => html`
 `;
 
 export function Sites({ route }) {
-  return route.path.length > 1
-    ? html`<${Site} name=${route.path[1]} zone=${route.query.get("zone") ?? ""} />`
-    : html`<${SiteList} zone=${route.query.get("zone") ?? ""} />`;
-}
-
-function SiteList({ zone }) {
+  const zone = route.query.get("zone") ?? "";
   const { zones } = useContext(Cluster);
   const call = useCall(paths.sites({ zone }), true);
   return html`
@@ -80,7 +75,8 @@ function SiteTable({ sites, view }) {
   `;
 }
 
-function Site({ name, zone }) {
+export function Site({ route, name }) {
+  const zone = route.query.get("zone") ?? "";
   const call = useCall(paths.sites({ site: name, zone }), true);
   const { suspensions } = useContext(Cluster);
   const suspended = suspensions.some((item) => item.kind === "site" && item.name === name);

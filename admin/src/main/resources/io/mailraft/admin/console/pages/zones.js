@@ -6,16 +6,12 @@ import { TrafficChart } from "../traffic.js";
 import { ActionsHeader, Cluster, Empty, State, Table, Text, Time, html, number } from "../ui.js";
 import { SiteTabs } from "./sites.js";
 
-export function Zones({ route }) {
-  return route.path.length > 1 ? html`<${Zone} name=${route.path[1]} />` : html`<${ZoneList} />`;
-}
-
 const sum = (servers, field) => servers.reduce((total, server) => total + server[field], 0);
 
 export const ZoneState = ({ zone }) =>
   html`<${State} value=${zone.suspension ? "suspended" : zone.unserved ? "not served" : zone.reroutedTo ? "removed" : "active"} />`;
 
-function ZoneList() {
+export function Zones() {
   const { zones, suspensions, actions, reload } = useContext(Cluster);
   return html`
     <h1>Sites and zones</h1>
@@ -104,7 +100,7 @@ const Actions = ({ items, onDone }) => html`
   <//>
 `;
 
-function Zone({ name }) {
+export function Zone({ name }) {
   const { zones, suspensions, reload } = useContext(Cluster);
   // The cluster does not report to which pools they belong.
   const suspendedSources = suspensions.filter((item) => item.kind === "source");
