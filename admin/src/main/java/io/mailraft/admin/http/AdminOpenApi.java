@@ -55,7 +55,7 @@ public final class AdminOpenApi {
               "409", "Problem",
               "413", "Problem",
               "429", "Later",
-              "500", "Trouble",
+              "500", "ServerError",
               "503", "Later"));
 
   private final Map<String, List<AdminMethod>> paths;
