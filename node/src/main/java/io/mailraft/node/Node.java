@@ -18,7 +18,6 @@ import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.admin.check.DeliveryProbes;
 import io.mailraft.admin.check.DomainCheck;
 import io.mailraft.admin.check.DomainMonitor;
-import io.mailraft.admin.check.ExpectedDkimRecord;
 import io.mailraft.admin.check.HeloNames;
 import io.mailraft.admin.check.ObservedSubmissions;
 import io.mailraft.admin.check.RecipientProbe;
@@ -134,7 +133,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -366,8 +364,7 @@ public final class Node implements AutoCloseable {
     this.recipientProbe =
         new RecipientProbe(config.node().id(), probes, delivery, queue, this::router);
     HeloNames heloNames = new HeloNames(config.node().id(), helo, queue.entries());
-    this.domainCheck =
-        DomainCheck.of(delivery.dns(), queue, this::router, heloNames, Node.dkimRecords(dkimKeys));
+    this.domainCheck = DomainCheck.of(delivery.dns(), queue, this::router, heloNames, dkimKeys);
     this.domainMonitor = new DomainMonitor(domainCheck, heloNames, queue, clock, metrics);
     MessageSubmission metered =
         new MeteredUploads(
@@ -493,15 +490,6 @@ public final class Node implements AutoCloseable {
 
   private Optional<String> dkimProvider() {
     return queue.assignment().flatMap(assignment -> assignment.settings().dkimProvider());
-  }
-
-  private static Function<String, List<ExpectedDkimRecord>> dkimRecords(DkimKeys keys) {
-    return domain ->
-        keys.closest(domain).stream()
-            .map(
-                key ->
-                    new ExpectedDkimRecord(key.recordName(), key.stored().getRecord(), key.signs()))
-            .toList();
   }
 
   private List<String> liveNodes() {

@@ -4,12 +4,16 @@ import io.mailraft.admin.check.dns.DnsFailureException;
 import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import io.mailraft.admin.check.dns.TxtRecord;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.delivery.dkim.SigningKey;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Check that the DKIM records of a domain match its keys. */
+/** Check that the DKIM records of a domain match its keys, and verify their signatures. */
 final class DkimCheck {
   private static final String TOPIC = "DKIM";
 
@@ -55,15 +59,45 @@ final class DkimCheck {
       return ReverseDnsCheck.failed(TOPIC, e);
     }
     Optional<String> expected = PublicKeyRecord.publicKey(key.text());
-    if (published.stream().map(PublicKeyRecord::publicKey).anyMatch(expected::equals)) {
-      return Finding.pass(TOPIC, key.name() + " matches the key");
+    // Comparing first also keeps the keys of strangers, with any size, away from the verifier.
+    Optional<String> record =
+        published.stream()
+            .filter(each -> PublicKeyRecord.publicKey(each).equals(expected))
+            .findFirst();
+    if (record.isEmpty()) {
+      String text =
+          key.name() + (published.isEmpty() ? " does not exist" : " does not match the key");
+      Finding finding =
+          key.signs()
+              ? invalid(text)
+              : Finding.warn(TOPIC, text, "The key signs only after its record is visible.");
+      return withRecord(finding, key);
     }
-    String text =
-        key.name() + (published.isEmpty() ? " does not exist" : " does not match the key");
-    Finding finding =
-        key.signs()
-            ? Finding.fail(TOPIC, text, "Receivers treat the signature as invalid.")
-            : Finding.warn(TOPIC, text, "The key signs only after its record is visible.");
+    try {
+      SigningKey signingKey = key.privateKey().read();
+      if (signingKey.algorithm() != KeyAlgorithm.RSA) {
+        return Finding.pass(TOPIC, key.name() + " matches the key");
+      }
+      return DkimSample.verify(signingKey, record.get())
+          .map(
+              reason ->
+                  invalid(key.name() + " has the key, but does not verify a signature: " + reason))
+          .map(finding -> withRecord(finding, key))
+          .orElseGet(
+              () -> Finding.pass(TOPIC, key.name() + " matches the key, and verifies a signature"));
+    } catch (IOException | GeneralSecurityException e) {
+      return Finding.fail(
+          TOPIC,
+          key.name() + " matches the key, but this node cannot sign with it: " + e.getMessage(),
+          "This node defers mail that needs the key.");
+    }
+  }
+
+  private static Finding invalid(String text) {
+    return Finding.fail(TOPIC, text, "Receivers treat the signature as invalid.");
+  }
+
+  private static Finding withRecord(Finding finding, ExpectedDkimRecord key) {
     return finding.remedy(TxtRecord.of(key.name(), key.text()));
   }
 }

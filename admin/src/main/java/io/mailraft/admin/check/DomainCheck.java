@@ -7,6 +7,7 @@ import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.mail.header.HeaderList;
 import io.mailraft.queue.Queue;
 import io.mailraft.router.Router;
+import io.mailraft.security.dkim.DkimKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,14 +50,9 @@ public final class DomainCheck {
    *
    * @param router current routing rules
    * @param heloNames names in EHLO of the nodes
-   * @param keys returns the records of the DKIM keys for mail of a domain
    */
   public static DomainCheck of(
-      DnsResolver dns,
-      Queue queue,
-      Supplier<Router> router,
-      HeloNames heloNames,
-      Function<String, List<ExpectedDkimRecord>> keys) {
+      DnsResolver dns, Queue queue, Supplier<Router> router, HeloNames heloNames, DkimKeys keys) {
     return new DomainCheck(
         () -> new ResolverLookups(dns),
         domain ->
@@ -73,7 +69,7 @@ public final class DomainCheck {
                                 heloNames::of)
                             .of(domain))
                 .orElse(List.of()),
-        keys);
+        domain -> ExpectedDkimRecord.of(keys, domain));
   }
 
   /**

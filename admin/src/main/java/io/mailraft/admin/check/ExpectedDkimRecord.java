@@ -1,5 +1,10 @@
 package io.mailraft.admin.check;
 
+import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.security.dkim.DkimKeys;
+import java.io.IOException;
+import java.util.List;
+
 /**
  * DNS record that must be published for a DKIM key.
  *
@@ -7,4 +12,28 @@ package io.mailraft.admin.check;
  * @param text text to publish
  * @param signs whether mail is signed with the key
  */
-public record ExpectedDkimRecord(String name, String text, boolean signs) {}
+record ExpectedDkimRecord(String name, String text, boolean signs, KeyReader privateKey) {
+  /** Reader of a private key, which is stored encrypted. */
+  @FunctionalInterface
+  interface KeyReader {
+    /**
+     * Returns the key.
+     *
+     * @throws IOException if this node cannot decrypt the key, or the key is damaged
+     */
+    SigningKey read() throws IOException;
+  }
+
+  /** Returns the records of the keys for mail of a domain. */
+  static List<ExpectedDkimRecord> of(DkimKeys keys, String domain) {
+    return keys.closest(domain).stream()
+        .map(
+            key ->
+                new ExpectedDkimRecord(
+                    key.recordName(),
+                    key.stored().getRecord(),
+                    key.signs(),
+                    () -> keys.signingKey(key)))
+        .toList();
+  }
+}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.admin.check.dns.TxtRecord;
 import io.mailraft.admin.check.dns.ZoneData;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.mail.header.HeaderList;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -14,18 +15,18 @@ import org.junit.jupiter.api.Test;
 
 /** Checks of sender domains. */
 class DomainCheckTest {
+  private static final ExpectedDkimRecord KEY = DkimCheckTest.newKey(KeyAlgorithm.RSA);
+
   private static final String VALID =
       """
       example.com MX mail.example.com
       example.com TXT v=spf1 ip4:192.0.2.10 -all
       mail.example.com A 192.0.2.10
       10.2.0.192.in-addr.arpa PTR mail.example.com
-      s1._domainkey.example.com TXT v=DKIM1; k=rsa; p=AAAA BBBB
+      s1._domainkey.example.com TXT %s
       _dmarc.example.com TXT v=DMARC1; p=quarantine
-      """;
-
-  private static final ExpectedDkimRecord KEY =
-      new ExpectedDkimRecord("s1._domainkey.example.com", "v=DKIM1; p=AAAABBBB", true);
+      """
+          .formatted(KEY.text());
 
   private static final String HEADER =
       """
@@ -89,7 +90,7 @@ class DomainCheckTest {
             "=> 10.2.0.192.in-addr.arpa. PTR mail.example.com.",
             "=> mail.example.com. A 192.0.2.10",
             "=> example.com. TXT \"v=spf1 ip4:192.0.2.10 -all\"",
-            "=> s1._domainkey.example.com. TXT \"v=DKIM1; p=AAAABBBB\"",
+            "=> s1._domainkey.example.com. TXT \"" + KEY.text().substring(0, 100),
             "=> _dmarc.example.com. TXT \"v=DMARC1; p=none;",
             "=> example.com. MX 10 mail.example.com.");
     assertThat(findings)

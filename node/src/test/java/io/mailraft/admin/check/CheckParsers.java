@@ -3,13 +3,21 @@ package io.mailraft.admin.check;
 import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.spf.SpfEvaluation;
 import io.mailraft.admin.check.spf.SpfResult;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
+import io.mailraft.delivery.dkim.SigningKey;
 import io.mailraft.mail.header.HeaderList;
 import java.net.InetAddress;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
 /** Calls the parsers of this package for the list in {@code ForeignParsers}. */
 public final class CheckParsers {
+  private static final ExpectedDkimRecord KEY = dkimKey();
+
   private CheckParsers() {}
 
   private static DnsLookups txt(String record) {
@@ -26,6 +34,25 @@ public final class CheckParsers {
 
   public static Object dmarc(String record) {
     return new DmarcCheck(txt(record)).check("example.com", Optional.of(true), true);
+  }
+
+  /** Verifies a signature against a record that has the right key after the given tags. */
+  public static Object dkim(String tags) {
+    return new DkimCheck(txt(tags + ";" + KEY.text())).check("example.com", List.of(KEY));
+  }
+
+  private static ExpectedDkimRecord dkimKey() {
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+      generator.initialize(1024);
+      KeyPair pair = generator.generateKeyPair();
+      SigningKey key =
+          SigningKey.of("example.com", "s1", KeyAlgorithm.RSA, pair.getPrivate().getEncoded());
+      String record = "p=" + Base64.getEncoder().encodeToString(pair.getPublic().getEncoded());
+      return new ExpectedDkimRecord(key.toString(), record, true, () -> key);
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError(e);
+    }
   }
 
   public static Object header(byte[] section) {

@@ -734,6 +734,10 @@ final class ForeignParsers {
             .covers("PublicKeyRecord")
             .example("v=DKIM1; p=YQ==")
             .special(" ;=", "…", "p=…"),
+        ofText("dkim-verifier", CheckParsers::dkim)
+            .covers("DkimSample")
+            .example("v=DKIM1; h=sha256")
+            .shapes("g=«a»@", "h=«a:»", "v=DKIM1«;t№=»"),
         ofText("mta-sts-record", TlsParsers::stsRecord)
             .example("v=STSv1; id=1")
             .special(" ;=", "v=STSv1;…", "v=STSv1; id=…"),

@@ -356,7 +356,7 @@ public final class DkimKeys {
    *
    * @throws IOException if this node cannot decrypt it
    */
-  SigningKey signingKey(DkimKey key) throws IOException {
+  public SigningKey signingKey(DkimKey key) throws IOException {
     byte[] pkcs8 =
         secretsKey.open(bound(key.domain(), key.selector()), key.stored().getPrivateKey());
     return signingKey(key.domain(), key.selector(), key.stored(), pkcs8);

@@ -96,6 +96,8 @@ final class ModuleRules {
     "io.micrometer..",
     "io.prometheus..",
     "net.bytebuddy..",
+    "org.apache.commons.io..",
+    "org.apache.james..",
     "org.apache.ratis..",
     "org.bouncycastle..",
     "org.mozilla..",
