@@ -21,7 +21,9 @@ final class SourceTreeTest {
     assertThat(files).as("checked files").hasSizeGreaterThan(50);
     assertThat(files).extracting(SourceFile::path).contains("pom.xml", ".mvn/errorprone.config");
     List<Finding> findings = new ArrayList<>(SourceChecks.missingPages(files));
+    ReferenceChecks references = new ReferenceChecks(files);
     for (SourceFile file : files) {
+      findings.addAll(references.check(file));
       for (Function<SourceFile, List<Finding>> check : SourceChecks.all()) {
         findings.addAll(check.apply(file));
       }
