@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -46,7 +47,11 @@ class LaneMemoryTest {
   }
 
   private void submit(Record.Builder record) {
-    memory.propose(record.build(), group::propose).join();
+    // With a completed future, the reserved memory is free again before the next proposal.
+    memory
+        .propose(
+            record.build(), each -> CompletableFuture.completedFuture(group.propose(each).join()))
+        .join();
   }
 
   private void store(int number, int firstDomain, int domains, long sendAtMillis) {
