@@ -185,9 +185,7 @@ final class TraceReader {
                 + String.join(", ", answers.byNode().keySet())
                 + (answers.missing().isEmpty()
                     ? ""
-                    : "; no answer from "
-                        + String.join(", ", answers.missing())
-                        + ", or an older version"))
+                    : "; no answer from " + String.join(", ", answers.missing())))
         .build();
   }
 

@@ -86,8 +86,8 @@ final class ShareHandoverTest {
         Assignments.of(
             view(
                 1,
-                node(1, 5, "192.0.2.1"),
-                node(2, 6, "192.0.2.2"),
+                node(1, 5, "192.0.2.1", "192.0.2.11"),
+                node(2, 6, "192.0.2.2", "192.0.2.12"),
                 node(3, 7, "192.0.2.3"),
                 node(4, 0, "192.0.2.9")),
             settings);
