@@ -6,7 +6,7 @@ import com.google.common.primitives.Bytes;
 import io.mailraft.delivery.dkim.BodyHash;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.mail.mime.HeaderFields;
+import io.mailraft.mail.header.HeaderFields;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

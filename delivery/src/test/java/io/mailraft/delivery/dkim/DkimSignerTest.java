@@ -3,7 +3,7 @@ package io.mailraft.delivery.dkim;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.mail.mime.HeaderFields;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.testkit.DkimVerifier;
 import java.io.ByteArrayOutputStream;
 import java.security.KeyPair;

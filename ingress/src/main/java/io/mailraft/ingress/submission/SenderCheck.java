@@ -1,6 +1,6 @@
 package io.mailraft.ingress.submission;
 
-import io.mailraft.mail.header.FromDomain;
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;

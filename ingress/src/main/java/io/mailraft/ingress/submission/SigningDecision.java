@@ -6,7 +6,7 @@ import io.mailraft.api.log.SigningScope;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.SigningPermission;
 import io.mailraft.delivery.SigningPermission.Scope;
-import io.mailraft.mail.header.FromDomain;
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.policy.srs.SrsSenders;

@@ -2,6 +2,7 @@ package io.mailraft.mail.address;
 
 import com.google.re2j.Pattern;
 import io.mailraft.mail.InputException;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -2,6 +2,7 @@ package io.mailraft.mail.address;
 
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.smtp.SmtpPath;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.router.EmailAddresses;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package io.mailraft.mail.address;
 
 import io.mailraft.mail.InputException;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
 import java.util.List;
 

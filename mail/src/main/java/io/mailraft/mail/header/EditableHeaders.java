@@ -1,7 +1,7 @@
 package io.mailraft.mail.header;
 
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.address.HeaderEncoder;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.plugin.HeaderSection;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package io.mailraft.mail.header;
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.address.HeaderEncoder;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.Locale;
 import java.util.Set;
 

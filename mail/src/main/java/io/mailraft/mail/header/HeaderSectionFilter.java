@@ -2,6 +2,7 @@ package io.mailraft.mail.header;
 
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.MimeLimits;
+import io.mailraft.mail.address.FromDomain;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package io.mailraft.mail.header;
 
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.router.RoutingHeaders;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;

@@ -1,5 +1,6 @@
 package io.mailraft.mail.mime;
 
+import io.mailraft.mail.header.HeaderFields;
 import java.util.Locale;
 import java.util.Optional;
 

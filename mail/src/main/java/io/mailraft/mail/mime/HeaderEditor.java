@@ -2,6 +2,7 @@ package io.mailraft.mail.mime;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.mailraft.mail.header.HeaderFields;
 import java.io.ByteArrayOutputStream;
 
 /** Changes of header sections before they are signed. */

@@ -3,6 +3,7 @@ package io.mailraft.mail.mime;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mailraft.config.value.MimeLimits;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;

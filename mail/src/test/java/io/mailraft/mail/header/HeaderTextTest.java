@@ -2,7 +2,7 @@ package io.mailraft.mail.header;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.mail.address.HeaderEncoder;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.testkit.ThreadCost;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.testkit.ThreadCost;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

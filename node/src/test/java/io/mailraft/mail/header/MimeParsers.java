@@ -4,6 +4,7 @@ import io.mailraft.ingress.compose.DraftComposer;
 import io.mailraft.ingress.http.submission.HeaderEnvelope;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.node.parsers.ScratchDirectory;
 import java.io.IOException;
 import java.nio.file.Path;

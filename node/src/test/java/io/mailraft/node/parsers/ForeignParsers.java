@@ -37,10 +37,10 @@ import io.mailraft.ingress.http.v1.BatchParsers;
 import io.mailraft.ingress.smtp.SmtpParsers;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressList;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.MimeParsers;
 import io.mailraft.mail.mime.BodyLimits;
 import io.mailraft.mail.mime.HeaderEditor;
-import io.mailraft.mail.mime.HeaderFields;
 import io.mailraft.mail.mime.SevenBitConverter;
 import io.mailraft.mail.mime.UnsendableContentException;
 import io.mailraft.mail.smtp.ReplyContext;
@@ -556,7 +556,7 @@ final class ForeignParsers {
     String nested = "«--b\r\n" + MULTIPART + "»";
     return List.of(
         ofBytes("seven-bit-conversion", ForeignParsers::convert)
-            .covers("SevenBitConverter mail.mime.ContentType mail.mime.HeaderFields HeaderEditor")
+            .covers("SevenBitConverter ContentType HeaderFields HeaderEditor")
             .refusesWith(UnsendableContentException.class)
             .example(MULTIPART + part.replace("…", ""))
             .special(

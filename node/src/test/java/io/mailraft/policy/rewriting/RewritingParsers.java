@@ -3,6 +3,7 @@ package io.mailraft.policy.rewriting;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.rewriting.Rewriting;
+import io.mailraft.mail.address.AddressFieldEditor;
 import io.mailraft.mail.header.MimeParsers;
 import io.mailraft.policy.hook.HookParsers;
 import java.io.ByteArrayInputStream;

@@ -4,6 +4,7 @@ import io.mailraft.config.rewriting.AddressRule;
 import io.mailraft.config.rewriting.AddressRule.Place;
 import io.mailraft.config.rewriting.RuleCondition;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.mail.address.AddressFieldEditor;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
 import io.mailraft.plugin.HeaderSection.Field;

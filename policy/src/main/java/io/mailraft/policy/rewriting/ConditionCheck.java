@@ -4,7 +4,7 @@ import com.google.common.base.Suppliers;
 import io.mailraft.config.rewriting.RuleCondition;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainPattern;
-import io.mailraft.mail.header.FromDomain;
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.plugin.Message;
 import io.mailraft.router.EmailAddresses;
 import java.util.Collections;

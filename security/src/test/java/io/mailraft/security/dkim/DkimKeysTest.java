@@ -20,7 +20,7 @@ import io.mailraft.delivery.content.SigningKeySelector.Selection;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.mail.header.FromDomain;
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.mail.mime.UnsendableContentException;
 import io.mailraft.queue.LoneQueue;

@@ -2,7 +2,7 @@ package io.mailraft.ingress.compose.content;
 
 import io.mailraft.ingress.json.JsonStrings;
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.address.HeaderEncoder;
+import io.mailraft.mail.syntax.HeaderEncoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-package io.mailraft.mail.header;
+package io.mailraft.mail.address;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 

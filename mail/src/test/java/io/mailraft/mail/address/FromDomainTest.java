@@ -1,4 +1,4 @@
-package io.mailraft.mail.header;
+package io.mailraft.mail.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

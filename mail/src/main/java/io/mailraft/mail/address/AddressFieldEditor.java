@@ -1,4 +1,4 @@
-package io.mailraft.policy.rewriting;
+package io.mailraft.mail.address;
 
 import io.mailraft.config.value.TextForm;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  *
  * <p>From the first syntax error on, the value stays unchanged.
  */
-final class AddressFieldEditor {
+public final class AddressFieldEditor {
   private static final TextForm CHARSET = TextForm.of("!->@-~", 1, 60);
 
   private static final int UNTERMINATED = -1;
@@ -69,7 +69,7 @@ final class AddressFieldEditor {
    * @param replacement returns the new form of an address; empty if it stays. The address is as
    *     written, but without spaces and comments. A name without a domain is an address, too.
    */
-  static String replace(String value, Function<String, Optional<String>> replacement) {
+  public static String replace(String value, Function<String, Optional<String>> replacement) {
     AddressFieldEditor editor = new AddressFieldEditor(value, replacement);
     editor.list();
     return editor.replaced

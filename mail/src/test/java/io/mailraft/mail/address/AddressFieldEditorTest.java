@@ -1,4 +1,4 @@
-package io.mailraft.policy.rewriting;
+package io.mailraft.mail.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;

@@ -1,4 +1,4 @@
-package io.mailraft.mail.mime;
+package io.mailraft.mail.header;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.mailraft.mail.address;
+package io.mailraft.mail.syntax;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
