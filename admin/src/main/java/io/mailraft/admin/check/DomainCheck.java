@@ -4,7 +4,7 @@ import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.ResolverLookups;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.route.SystemSource;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.Queue;
 import io.mailraft.router.Router;
 import io.mailraft.security.dkim.DkimKeys;
@@ -78,7 +78,7 @@ public final class DomainCheck {
    * @param domain sender domain, as a lower-case A-label
    * @param header header section of a message to check; empty for none
    */
-  public List<Finding> check(String domain, Optional<HeaderList> header) {
+  public List<Finding> check(String domain, Optional<HeaderFields> header) {
     DnsLookups dns = lookups.get();
     List<SenderSource> found = sources.apply(domain);
     List<Finding> findings = new ArrayList<>();

@@ -2,7 +2,7 @@ package io.mailraft.admin.check;
 
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,10 +30,10 @@ final class HeaderCheck {
    *
    * @param domain domain that the mail is checked for
    */
-  static List<Finding> check(HeaderList header, String domain) {
+  static List<Finding> check(HeaderFields header, String domain) {
     List<Finding> findings = new ArrayList<>();
     for (String name : REQUIRED) {
-      long count = count(header, name);
+      int count = header.values(name).size();
       if (count != 1) {
         findings.add(
             Finding.fail(
@@ -43,15 +43,15 @@ final class HeaderCheck {
       }
     }
     for (String name : SINGLE) {
-      if (count(header, name) > 1) {
+      if (header.values(name).size() > 1) {
         findings.add(
             Finding.fail(TOPIC, name + " is repeated", "Gmail rejects the mail (RFC 5322 3.6)."));
       }
     }
-    if (count(header, "To") + count(header, "Cc") == 0) {
+    if (header.values("To").size() + header.values("Cc").size() == 0) {
       findings.add(Finding.warn(TOPIC, "To is missing", "Filters treat the mail as spam."));
     }
-    if (count(header, "Subject") == 0) {
+    if (header.values("Subject").size() == 0) {
       findings.add(Finding.warn(TOPIC, "Subject is missing", "Filters treat the mail as spam."));
     }
     if (header.value("message-id").filter(id -> !MESSAGE_ID.matcher(id).matches()).isPresent()) {
@@ -67,12 +67,7 @@ final class HeaderCheck {
     return findings;
   }
 
-  private static long count(HeaderList header, String name) {
-    String key = AsciiCase.lower(name);
-    return header.lines().stream().filter(line -> line.key().equals(key)).count();
-  }
-
-  private static Finding from(HeaderList header, String domain) {
+  private static Finding from(HeaderFields header, String domain) {
     List<String> addresses = header.addresses("from");
     boolean aligned =
         addresses.size() == 1 && AsciiCase.lower(addresses.getFirst()).endsWith("@" + domain);
@@ -85,7 +80,7 @@ final class HeaderCheck {
   }
 
   /** Checks one-click unsubscribe (RFC 8058). */
-  private static Finding unsubscribe(HeaderList header, String domain) {
+  private static Finding unsubscribe(HeaderFields header, String domain) {
     boolean url =
         header.value("list-unsubscribe").filter(text -> HTTPS.matcher(text).find()).isPresent();
     boolean post =

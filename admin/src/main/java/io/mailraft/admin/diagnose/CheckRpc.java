@@ -8,7 +8,7 @@ import io.mailraft.api.admin.CheckDomainRequest;
 import io.mailraft.api.admin.CheckDomainResponse;
 import io.mailraft.api.admin.CheckFinding;
 import io.mailraft.config.value.DomainName;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -51,9 +51,7 @@ public final class CheckRpc {
     List<Finding> findings =
         limited(
             domain,
-            header.length == 0
-                ? Optional.empty()
-                : Optional.of(HeaderList.parse(header, header.length)));
+            header.length == 0 ? Optional.empty() : Optional.of(HeaderFields.parse(header)));
     CheckDomainResponse.Builder response =
         CheckDomainResponse.newBuilder().setDomain(domain).setFailed(DomainCheck.failed(findings));
     for (Finding finding : findings) {
@@ -68,7 +66,7 @@ public final class CheckRpc {
     return response.build();
   }
 
-  private List<Finding> limited(String domain, Optional<HeaderList> header) {
+  private List<Finding> limited(String domain, Optional<HeaderFields> header) {
     if (!checks.tryAcquire()) {
       throw ErrorStatus.error(
           Status.RESOURCE_EXHAUSTED,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.admin.check.dns.TxtRecord;
 import io.mailraft.admin.check.dns.ZoneData;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -50,9 +50,7 @@ class DomainCheckTest {
             () -> ZoneData.of(records), domain -> List.of(sources), domain -> List.of(KEY))
         .check(
             "example.com",
-            header.isEmpty()
-                ? Optional.empty()
-                : Optional.of(HeaderList.parse(bytes, bytes.length)));
+            header.isEmpty() ? Optional.empty() : Optional.of(HeaderFields.parse(bytes)));
   }
 
   /** Returns the lines that did not pass. */

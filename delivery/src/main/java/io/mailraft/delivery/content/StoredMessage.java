@@ -1,6 +1,7 @@
 package io.mailraft.delivery.content;
 
 import io.mailraft.delivery.MessageContentReader.OpenContent;
+import io.mailraft.mail.header.HeaderSectionEnd;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -27,46 +28,29 @@ final class StoredMessage implements OpenContent {
    */
   static StoredMessage open(OpenContent content, LargeHeaderPermit permit) throws IOException {
     try {
-      byte[] read = content.next();
-      int end = headerEnd(read, 0);
-      permit.acquireFor(end < 0 ? read.length : end);
-      if (end < 0) {
-        // Most sections are in the first chunk.
-        ByteArrayOutputStream joined = new ByteArrayOutputStream(2 * read.length);
-        joined.writeBytes(read);
-        for (byte[] next = content.next(); end < 0 && next.length > 0; next = content.next()) {
-          int searched = Math.max(0, joined.size() - 3);
-          joined.writeBytes(next);
-          read = joined.toByteArray();
-          end = headerEnd(read, searched);
-          permit.acquireFor(end < 0 ? read.length : end);
-          if (end >= 0) {
-            break;
+      HeaderSectionEnd search = new HeaderSectionEnd();
+      ByteArrayOutputStream earlier = new ByteArrayOutputStream(0);
+      for (byte[] chunk = content.next(); chunk.length > 0; chunk = content.next()) {
+        int body = search.find(chunk, 0, chunk.length);
+        permit.acquireFor(earlier.size() + (body < 0 ? chunk.length : body));
+        if (body >= 0) {
+          byte[] early = Arrays.copyOfRange(chunk, body, chunk.length);
+          // Most sections are in the first chunk, and need only one copy.
+          if (earlier.size() > 0) {
+            earlier.write(chunk, 0, body);
+            chunk = earlier.toByteArray();
+            body = chunk.length;
           }
+          return new StoredMessage(
+              content, Arrays.copyOf(chunk, body - search.emptyLineBytes()), early);
         }
-        end = end < 0 ? read.length : end;
+        earlier.writeBytes(chunk);
       }
-      return new StoredMessage(
-          content,
-          Arrays.copyOf(read, end),
-          Arrays.copyOfRange(read, Math.min(read.length, end + 2), read.length));
+      return new StoredMessage(content, earlier.toByteArray(), new byte[0]);
     } catch (IOException | RuntimeException e) {
       content.close();
       throw e;
     }
-  }
-
-  /** Returns the position of the empty line after the section; -1 if it is not in the content. */
-  private static int headerEnd(byte[] content, int from) {
-    if (content.length >= 2 && content[0] == '\r' && content[1] == '\n') {
-      return 0;
-    }
-    for (int i = from; i + 3 < content.length; i++) {
-      if (content[i] == '\r' && content[i + 1] == '\n' && content[i + 2] == '\r') {
-        return i + 2;
-      }
-    }
-    return -1;
   }
 
   /** Returns the header section without the empty line after it. */

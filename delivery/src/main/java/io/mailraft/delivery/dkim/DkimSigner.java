@@ -76,8 +76,8 @@ public final class DkimSigner {
       HeaderFields header, String bodyHash, List<SigningKey> keys, Instant now)
       throws GeneralSecurityException {
     Map<String, List<HeaderFields.Field>> byName = new HashMap<>();
-    for (HeaderFields.Field field : header.fields()) {
-      byName.computeIfAbsent(field.name(), name -> new ArrayList<>(1)).add(field);
+    for (HeaderFields.Field field : header) {
+      byName.computeIfAbsent(field.lowerCaseName(), name -> new ArrayList<>(1)).add(field);
     }
     List<String> names = new ArrayList<>();
     ByteArrayOutputStream signed = new ByteArrayOutputStream(1024);
@@ -105,7 +105,7 @@ public final class DkimSigner {
       ByteArrayOutputStream signed) {
     for (HeaderFields.Field field : instances.reversed()) {
       names.add(name);
-      canonicalize(name, header.section(), field.value(), field.end(), signed);
+      canonicalize(name, header.section(), field.valueStart(), field.end(), signed);
       signed.write('\r');
       signed.write('\n');
     }

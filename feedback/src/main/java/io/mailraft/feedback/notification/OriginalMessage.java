@@ -1,5 +1,7 @@
 package io.mailraft.feedback.notification;
 
+import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.HeaderSectionEnd;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.MessageContent;
 import java.io.ByteArrayOutputStream;
@@ -27,24 +29,23 @@ final class OriginalMessage {
   OriginalMessage(MessageContent content) throws QueueException {
     this.content = content;
     ByteArrayOutputStream section = new ByteArrayOutputStream();
-    int fieldEnd = 0;
-    int lineBytes = 0;
-    boolean complete = false;
-    while (!complete && more()) {
-      byte b = chunk[position];
-      if (lineBytes == 0 && b != ' ' && b != '\t') {
-        fieldEnd = section.size();
-      }
-      if (section.size() == HEADER_BYTES_MAX) {
-        break;
-      }
-      position++;
-      section.write(b);
-      lineBytes = b == '\n' ? 0 : lineBytes + 1;
-      complete = b == '\n' && section.size() - fieldEnd == 2;
+    HeaderSectionEnd search = new HeaderSectionEnd();
+    int body = -1;
+    // One byte more than the limit shows whether the last field is complete.
+    while (body < 0 && section.size() <= HEADER_BYTES_MAX && more()) {
+      int limit = Math.min(chunk.length, position + HEADER_BYTES_MAX + 1 - section.size());
+      body = search.find(chunk, position, limit);
+      int end = body < 0 ? limit : body;
+      section.write(chunk, position, end - position);
+      position = end;
     }
-    header = Arrays.copyOf(section.toByteArray(), fieldEnd);
-    headerCut = !complete && section.size() == HEADER_BYTES_MAX;
+    byte[] bytes = section.toByteArray();
+    int fieldsEnd = 0;
+    for (HeaderFields.Field field : HeaderFields.parse(bytes)) {
+      fieldsEnd = field.end() <= HEADER_BYTES_MAX ? field.end() : fieldsEnd;
+    }
+    header = Arrays.copyOf(bytes, fieldsEnd);
+    headerCut = bytes.length > HEADER_BYTES_MAX;
   }
 
   /** Returns whether the header section exceeds the limit. */

@@ -1,32 +1,21 @@
 package io.mailraft.feedback.report;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.HeaderSectionEnd;
 import io.mailraft.mail.header.SubjectText;
-import jakarta.mail.BodyPart;
-import jakarta.mail.MessagingException;
-import jakarta.mail.Part;
-import jakarta.mail.Session;
-import jakarta.mail.internet.ContentType;
-import jakarta.mail.internet.InternetHeaders;
-import jakarta.mail.internet.MimeMessage;
-import jakarta.mail.internet.MimeMultipart;
-import jakarta.mail.internet.ParseException;
-import jakarta.mail.util.ByteArrayDataSource;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
+import io.mailraft.mail.mime.ContentType;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Parser of delivery status notifications (RFC 3464, RFC 6533) and feedback reports (RFC 5965).
@@ -38,13 +27,10 @@ final class ReportParser {
   private static final int TEXT_CHARS_MAX = 900;
   private static final int DEPTH_MAX = 3;
 
-  /**
-   * Limit of the lines that begin with two hyphens in a multipart. Each can begin a part, and takes
-   * about as much time and memory as 10 KB of text. Anyone can send mail to the postmaster.
-   */
-  private static final int BOUNDARIES_MAX = 100;
+  /** Limit of the parts of a multipart. Anyone can send mail to the postmaster. */
+  private static final int PARTS_MAX = 100;
 
-  /** The library needs quadratic time for a boundary. RFC 2046 5.1.1 allows 70 characters. */
+  /** Limit of a boundary. RFC 2046 5.1.1 allows 70 characters. */
   private static final int BOUNDARY_CHARS_MAX = 200;
 
   /** Limit of the recipients in a report. A return path belongs to one. */
@@ -52,6 +38,11 @@ final class ReportParser {
 
   /** Feedback types that are not complaints of a recipient (RFC 5965 7.3, RFC 6430, RFC 6591). */
   private static final Set<String> OTHER_FEEDBACK = Set.of("not-spam", "auth-failure", "other");
+
+  private static final String FEEDBACK_TYPE = "message/feedback-report";
+  private static final Set<String> REPORT_TYPES =
+      Set.of("message/delivery-status", "message/global-delivery-status", FEEDBACK_TYPE);
+  private static final Set<String> MESSAGE_TYPES = Set.of("message/rfc822", "text/rfc822-headers");
 
   private ReportParser() {}
 
@@ -62,15 +53,13 @@ final class ReportParser {
    * @return empty if the message is no report
    */
   static Optional<ParsedReport> parse(byte[] message) {
-    try {
-      MimeMessage parsed =
-          new MimeMessage(Session.getInstance(new Properties()), new ByteArrayInputStream(message));
-      Optional<ParsedReport> report = parse(parsed, 0);
-      return report.isPresent() ? report : failedRecipients(parsed);
-    } catch (MessagingException | IOException | RuntimeException e) {
-      // The message is handled like one without a report, so nothing is lost.
-      return Optional.empty();
-    }
+    Part whole = Part.of(message, 0, message.length);
+    return whole
+        .leaves(0)
+        .filter(part -> REPORT_TYPES.contains(part.type().mediaType()))
+        .flatMap(part -> report(part).stream())
+        .findFirst()
+        .or(() -> failedRecipients(whole.header()));
   }
 
   /**
@@ -80,106 +69,104 @@ final class ReportParser {
    * @return empty if no message is attached
    */
   static Optional<ParsedReport> attachedMessage(byte[] message) {
-    try {
-      MimeMessage parsed =
-          new MimeMessage(Session.getInstance(new Properties()), new ByteArrayInputStream(message));
-      return hasMessage(parsed, 0)
-          ? Optional.of(
-              new ParsedReport(
-                  ReportKind.COMPLAINT_REPORT, "", "attached to a " + describe(message)))
-          : Optional.empty();
-    } catch (MessagingException | IOException | RuntimeException e) {
-      return Optional.empty(); // The postmaster gets the message.
-    }
+    return Part.of(message, 0, message.length)
+        .leaves(0)
+        .filter(part -> MESSAGE_TYPES.contains(part.type().mediaType()))
+        .findFirst()
+        .map(
+            _ ->
+                new ParsedReport(
+                    ReportKind.COMPLAINT_REPORT, "", "attached to a " + describe(message)));
   }
 
-  private static boolean hasMessage(Part part, int depth) throws MessagingException, IOException {
-    String type = type(part);
-    if (type.equals("message/rfc822") || type.equals("text/rfc822-headers")) {
-      return true;
+  /** Message, part, or group of fields, whose body is a range of the message. */
+  @SuppressWarnings("ArrayRecordComponent") // Parts are never compared.
+  private record Part(HeaderFields header, ContentType type, byte[] message, int body, int end) {
+
+    static Part of(byte[] message, int start, int end) {
+      int found = new HeaderSectionEnd().find(message, start, end);
+      int body = found < 0 ? end : found;
+      HeaderFields header = HeaderFields.parse(Arrays.copyOfRange(message, start, body));
+      return new Part(header, ContentType.of(header), message, body, end);
     }
-    if (type.startsWith("multipart/") && depth < DEPTH_MAX) {
-      MimeMultipart parts = parts(part);
-      for (int i = 0; i < parts.getCount(); i++) {
-        if (hasMessage(parts.getBodyPart(i), depth + 1)) {
-          return true;
+
+    /** Returns the innermost parts in their order; this part itself if it is no multipart. */
+    Stream<Part> leaves(int depth) {
+      Optional<String> boundary =
+          type.boundary().filter(text -> text.length() <= BOUNDARY_CHARS_MAX);
+      return type.type().equals("multipart") && depth < DEPTH_MAX && boundary.isPresent()
+          ? parts("--" + boundary.get()).stream().flatMap(part -> part.leaves(depth + 1))
+          : Stream.of(this);
+    }
+
+    /** Splits the body (RFC 2046 5.1.1). The last delimiter can be missing. */
+    private List<Part> parts(String delimiter) {
+      List<Part> parts = new ArrayList<>();
+      int partStart = -1;
+      int next = body;
+      while (next < end && parts.size() < PARTS_MAX) {
+        int lineStart = next;
+        do {
+          next++;
+        } while (next < end && message[next - 1] != '\n');
+        String line =
+            message[lineStart] == '-'
+                ? new String(message, lineStart, next - lineStart, ISO_8859_1)
+                : "";
+        if (!line.startsWith(delimiter)) {
+          continue;
+        }
+        String rest = line.substring(delimiter.length()).stripTrailing();
+        if (partStart >= 0 && (rest.isEmpty() || rest.equals("--"))) {
+          parts.add(of(message, partStart, lineStart));
+        }
+        if (rest.equals("--")) {
+          return parts;
+        }
+        partStart = rest.isEmpty() ? next : partStart;
+      }
+      if (partStart >= 0 && parts.size() < PARTS_MAX) {
+        parts.add(of(message, partStart, end));
+      }
+      return parts;
+    }
+
+    /** Returns the groups of fields in the body, which empty lines separate. */
+    List<HeaderFields> groups() {
+      List<HeaderFields> groups = new ArrayList<>();
+      int start = body;
+      while (start < end && groups.size() < GROUPS_MAX) {
+        if (message[start] == '\r' || message[start] == '\n') {
+          start++;
+        } else {
+          Part group = of(message, start, end);
+          groups.add(group.header);
+          start = group.body;
         }
       }
+      return groups;
     }
-    return false;
-  }
-
-  private static MimeMultipart parts(Part part) throws MessagingException, IOException {
-    String boundary = new ContentType(part.getContentType()).getParameter("boundary");
-    if (boundary == null || boundary.length() > BOUNDARY_CHARS_MAX) {
-      // Without the parameter, the library would take a line of any length as the boundary.
-      throw new ParseException("the boundary is missing or too long");
-    }
-    byte[] content = part.getInputStream().readAllBytes();
-    byte[] beginning = Arrays.copyOf(content, endOfParts(content));
-    return new MimeMultipart(new ByteArrayDataSource(beginning, part.getContentType()));
-  }
-
-  /** Returns the length of a multipart up to the maximum number of boundaries. */
-  private static int endOfParts(byte[] content) {
-    int found = 0;
-    for (int i = 0; i + 1 < content.length; i++) {
-      boolean lineStart = i == 0 || content[i - 1] == '\n' || content[i - 1] == '\r';
-      if (lineStart && content[i] == '-' && content[i + 1] == '-' && ++found > BOUNDARIES_MAX) {
-        return i;
-      }
-    }
-    return content.length;
   }
 
   /** Returns a one-line description of a message that is no report. */
   static String describe(byte[] message) {
-    try {
-      InternetHeaders headers = new InternetHeaders(new ByteArrayInputStream(message));
-      String automatic = first(headers, "Auto-Submitted");
-      boolean fromPerson = automatic.isEmpty() || automatic.equalsIgnoreCase("no");
-      String sender = SubjectText.of(first(headers, "From"));
-      String subject = SubjectText.of(first(headers, "Subject"));
-      return limited(
-          "%s from %s: %s"
-              .formatted(
-                  fromPerson ? "mail" : "automatic reply",
-                  sender.isEmpty() ? "unknown sender" : sender,
-                  subject.isEmpty() ? "(no subject)" : subject));
-    } catch (MessagingException e) {
-      return "message that cannot be read";
-    }
+    HeaderFields headers = HeaderFields.parse(message);
+    String automatic = first(headers, "Auto-Submitted");
+    boolean fromPerson = automatic.isEmpty() || automatic.equalsIgnoreCase("no");
+    String sender = SubjectText.of(first(headers, "From"));
+    String subject = SubjectText.of(first(headers, "Subject"));
+    return limited(
+        "%s from %s: %s"
+            .formatted(
+                fromPerson ? "mail" : "automatic reply",
+                sender.isEmpty() ? "unknown sender" : sender,
+                subject.isEmpty() ? "(no subject)" : subject));
   }
 
-  private static Optional<ParsedReport> parse(Part part, int depth)
-      throws MessagingException, IOException {
-    String type = type(part);
-    if (type.equals("message/delivery-status") || type.equals("message/global-delivery-status")) {
-      return deliveryStatus(part.getInputStream());
-    }
-    if (type.equals("message/feedback-report")) {
-      return Optional.of(feedback(new InternetHeaders(part.getInputStream())));
-    }
-    if (type.startsWith("multipart/") && depth < DEPTH_MAX) {
-      MimeMultipart parts = parts(part);
-      for (int i = 0; i < parts.getCount(); i++) {
-        BodyPart next = parts.getBodyPart(i);
-        Optional<ParsedReport> report = parse(next, depth + 1);
-        if (report.isPresent()) {
-          return report;
-        }
-      }
-    }
-    return Optional.empty();
-  }
-
-  private static String type(Part part) throws MessagingException {
-    return Splitter.on(';')
-        .limit(2)
-        .splitToList(String.valueOf(part.getContentType()))
-        .getFirst()
-        .strip()
-        .toLowerCase(Locale.ROOT);
+  private static Optional<ParsedReport> report(Part part) {
+    return part.type().mediaType().equals(FEEDBACK_TYPE)
+        ? Optional.of(feedback(Part.of(part.message(), part.body(), part.end()).header()))
+        : deliveryStatus(part.groups());
   }
 
   /**
@@ -187,14 +174,8 @@ final class ReportParser {
    * to one recipient. If its host has forwarded the message to several others, the first failure
    * counts.
    */
-  private static Optional<ParsedReport> deliveryStatus(InputStream in)
-      throws MessagingException, IOException {
-    List<InternetHeaders> groups = new ArrayList<>();
-    ByteArrayInputStream rest = new ByteArrayInputStream(in.readAllBytes());
-    while (skipEmptyLines(rest) && groups.size() < GROUPS_MAX) {
-      groups.add(new InternetHeaders(rest));
-    }
-    Optional<InternetHeaders> recipient =
+  private static Optional<ParsedReport> deliveryStatus(List<HeaderFields> groups) {
+    Optional<HeaderFields> recipient =
         groups.stream()
             .filter(group -> first(group, "Action").equalsIgnoreCase("failed"))
             .findFirst()
@@ -204,18 +185,7 @@ final class ReportParser {
     return recipient.map(group -> status(groups.getFirst(), group));
   }
 
-  /** Returns false at the end. */
-  private static boolean skipEmptyLines(ByteArrayInputStream in) {
-    int next;
-    do {
-      in.mark(1);
-      next = in.read();
-    } while (next == '\r' || next == '\n');
-    in.reset();
-    return next >= 0;
-  }
-
-  private static ParsedReport status(InternetHeaders message, InternetHeaders recipient) {
+  private static ParsedReport status(HeaderFields message, HeaderFields recipient) {
     String action = first(recipient, "Action").toLowerCase(Locale.ROOT);
     String status =
         Splitter.on(CharMatcher.anyOf(" ("))
@@ -235,17 +205,14 @@ final class ReportParser {
   }
 
   /** Returns the address that a host tried last. Sendmail has a field of its own for aliases. */
-  private static String finalRecipient(InternetHeaders recipient) {
+  private static String finalRecipient(HeaderFields recipient) {
     String actual = first(recipient, "X-Actual-Recipient");
     String address = withoutType(actual.isEmpty() ? first(recipient, "Final-Recipient") : actual);
     boolean bracketed = address.startsWith("<") && address.endsWith(">");
-    // The fields were decoded byte by byte; RFC 6533 allows UTF-8.
-    return new String(
-        (bracketed ? address.substring(1, address.length() - 1) : address).getBytes(ISO_8859_1),
-        UTF_8);
+    return bracketed ? address.substring(1, address.length() - 1) : address;
   }
 
-  private static ParsedReport feedback(InternetHeaders fields) {
+  private static ParsedReport feedback(HeaderFields fields) {
     String type = first(fields, "Feedback-Type").toLowerCase(Locale.ROOT);
     String reporter = withoutType(first(fields, "Reporting-MTA"));
     return new ParsedReport(
@@ -255,16 +222,13 @@ final class ReportParser {
   }
 
   /** Reads a bounce without a machine-readable part. Exim and others name its recipients. */
-  private static Optional<ParsedReport> failedRecipients(MimeMessage message)
-      throws MessagingException {
-    String[] failed = message.getHeader("X-Failed-Recipients");
-    return failed == null
-        ? Optional.empty()
-        : Optional.of(
-            new ParsedReport(
-                ReportKind.BOUNCE_REPORT,
-                "",
-                SubjectText.of(String.valueOf(message.getHeader("Subject", null)))));
+  private static Optional<ParsedReport> failedRecipients(HeaderFields header) {
+    return header
+        .first("X-Failed-Recipients")
+        .map(
+            _ ->
+                new ParsedReport(
+                    ReportKind.BOUNCE_REPORT, "", SubjectText.of(first(header, "Subject"))));
   }
 
   /** Removes the type from a value such as {@code smtp; 550 5.1.1 No such user}. */
@@ -273,9 +237,9 @@ final class ReportParser {
     return end < 0 ? value : value.substring(end + 1).strip();
   }
 
-  private static String first(InternetHeaders headers, String name) {
-    String[] values = headers.getHeader(name);
-    return values == null ? "" : CharMatcher.whitespace().trimAndCollapseFrom(values[0], ' ');
+  private static String first(HeaderFields headers, String name) {
+    String value = headers.first(name).map(HeaderFields.Field::readableValue).orElse("");
+    return CharMatcher.whitespace().trimAndCollapseFrom(value, ' ');
   }
 
   private static String limited(String text) {

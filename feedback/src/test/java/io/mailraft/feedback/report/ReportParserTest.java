@@ -173,4 +173,20 @@ final class ReportParserTest {
       assertThat(ReportParser.describe(damaged)).isNotEmpty();
     }
   }
+
+  @Test
+  void a_delimiter_also_ends_the_header_of_a_part() {
+    String start = "Content-Type: multipart/report; boundary=b\n\n--b\n";
+    String report = "Content-Type: message/feedback-report\n\n";
+    assertThat(parse(start + "Content-Type: text/plain\n--b\n" + report)).isPresent();
+    assertThat(parse(start + "--b--\n" + report)).isEmpty();
+  }
+
+  @Test
+  void a_boundary_without_the_necessary_quotes_is_accepted() {
+    assertThat(
+            parse(
+                "Content-Type: multipart/report; boundary==_a\n\n--=_a\nContent-Type: message/feedback-report\n\n"))
+        .isPresent();
+  }
 }

@@ -7,7 +7,7 @@ import io.mailraft.ingress.compose.content.ContentAnalysis;
 import io.mailraft.ingress.compose.content.ContentSource;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderWriter;
 import io.mailraft.mail.spool.Turn;
 import io.mailraft.mail.syntax.HeaderEncoder;
@@ -200,9 +200,8 @@ final class BodyPartBuilder {
     if (!part.cid.isEmpty()) {
       result.setHeader("Content-ID", part.cid);
     }
-    byte[] headerBytes = headers(turn).bytes();
-    for (HeaderList.Line line : HeaderList.parse(headerBytes, headerBytes.length).lines()) {
-      result.addHeaderLine(line.line());
+    for (HeaderFields.Field field : HeaderFields.parse(headers(turn).bytes())) {
+      result.addHeaderLine(field.line());
     }
     for (String line : Collections.list(result.getAllHeaderLines())) {
       HeaderWriter.checkOneField("of a part", (line + "\r\n").getBytes(StandardCharsets.UTF_8));

@@ -6,8 +6,9 @@
  * {@link io.mailraft.ingress.compose.MessageDraftReader} reads the JSON of a message. {@link
  * io.mailraft.ingress.compose.MessageDraft} holds the result, determines the envelope and writes
  * the message: {@code HeaderWriter} writes the header fields, {@code MessageComposer} the MIME
- * parts with Angus Mail. {@code HeaderList} and {@code AddressList} parse header fields of existing
- * messages. {@code HeaderSectionFilter} processes the header section of each incoming message.
+ * parts with Angus Mail. {@code HeaderFields} and {@code AddressList} parse header fields of
+ * existing messages. {@code HeaderSectionFilter} processes the header section of each incoming
+ * message.
  *
  * <h2>Invariants</h2>
  *

@@ -1,6 +1,7 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.config.value.TextForm;
+import io.mailraft.mail.syntax.FieldTokenizer;
+import io.mailraft.mail.syntax.FieldTokenizer.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,15 +15,12 @@ import java.util.stream.IntStream;
  * <p>From the first syntax error on, the value stays unchanged.
  */
 public final class AddressFieldEditor {
-  private static final TextForm CHARSET = TextForm.of("!->@-~", 1, 60);
-
-  private static final int UNTERMINATED = -1;
-
   /** Longest address with spaces inside. Longer texts would take quadratic time. */
   private static final int JOINED_CHARS_MAX = 1_000;
 
   private final String value;
   private final Function<String, Optional<String>> replacement;
+  private final FieldTokenizer token;
   private final StringBuilder result = new StringBuilder();
 
   /** Position in the value up to which the result is complete. */
@@ -59,6 +57,7 @@ public final class AddressFieldEditor {
 
   private AddressFieldEditor(String value, Function<String, Optional<String>> replacement) {
     this.value = value;
+    this.token = new FieldTokenizer(value, FieldTokenizer.Syntax.ADDRESSES_WITH_ENCODED_WORDS);
     this.replacement = replacement;
   }
 
@@ -80,32 +79,26 @@ public final class AddressFieldEditor {
   private void list() {
     List<Word> words = new ArrayList<>();
     boolean bracketed = false;
-    int position = 0;
-    while (position < value.length()) {
-      char c = value.charAt(position);
-      int end = position + 1;
-      switch (c) {
-        case ' ', '\t' -> {}
-        case ',', ';' -> {
-          if (!bracketed) {
-            address(words).ifPresent(this::replace);
-          }
-          bracketed = false;
-          words.clear();
-          separate(end);
+    while (!token.atEnd()) {
+      if (token.isAnyOf(",;")) {
+        if (!bracketed) {
+          address(words).ifPresent(this::replace);
         }
-        // The words before are the name of a group.
-        case ':' -> words.clear();
-        case '<' -> {
-          end = brackets(position + 1);
-          bracketed = true;
+        bracketed = false;
+        words.clear();
+        separate(token.end());
+        token.next();
+      } else if (token.isAnyOf(":")) {
+        words.clear(); // The words before are the name of a group.
+        token.next();
+      } else if (token.isAnyOf("<")) {
+        bracketed = true;
+        if (!brackets()) {
+          return;
         }
-        default -> end = word(position, words);
-      }
-      if (end == UNTERMINATED) {
+      } else if (!word(words)) {
         return;
       }
-      position = end;
     }
     if (!bracketed) {
       address(words).ifPresent(this::replace);
@@ -140,124 +133,65 @@ public final class AddressFieldEditor {
     return addresses.size() == 1 ? Optional.of(addresses.getFirst()) : Optional.empty();
   }
 
-  /**
-   * Replaces the address in angle brackets.
-   *
-   * @return position after the closing bracket, or {@link #UNTERMINATED}
-   */
-  private int brackets(int start) {
+  /** Replaces the address in angle brackets. Returns false at a syntax error. */
+  private boolean brackets() {
     List<Word> words = new ArrayList<>();
-    int position = start;
-    while (position < value.length()) {
-      int end = position + 1;
-      switch (value.charAt(position)) {
-        case ' ', '\t' -> {}
-        case '>' -> {
-          if (words.size() == 1) {
-            replace(words.getFirst());
-          }
-          return end;
-        }
-        // The words before are a source route (RFC 5322 4.4).
-        case ',', ':' -> words.clear();
-        default -> end = word(position, words);
+    token.next();
+    while (!token.isAnyOf(">")) {
+      if (token.isAnyOf(",:")) {
+        words.clear(); // The words before are a source route (RFC 5322 4.4).
+        token.next();
+      } else if (!word(words)) {
+        return false;
       }
-      if (end == UNTERMINATED) {
-        return end;
-      }
-      position = end;
     }
-    return UNTERMINATED;
+    token.next();
+    if (words.size() == 1) {
+      replace(words.getFirst());
+    }
+    return true;
   }
 
-  /**
-   * Adds the word at a position, or skips a comment.
-   *
-   * @return position after it, or {@link #UNTERMINATED}
-   */
-  private int word(int start, List<Word> words) {
-    if (value.charAt(start) == '(') {
-      return comment(start);
+  /** Adds the next word, or skips blanks or a comment. Returns false at a syntax error. */
+  private boolean word(List<Word> words) {
+    if (token.kind() == Kind.BLANKS || (token.kind() == Kind.COMMENT && !token.isUnclosed())) {
+      token.next();
+      return true;
     }
-    int end = start;
-    while (end < value.length() && end != UNTERMINATED) {
-      char c = value.charAt(end);
-      if (" \t,;:<>()".indexOf(c) >= 0) {
-        break;
+    int start = token.start();
+    for (; isPartOfWord(); token.next()) {
+      if (token.isUnclosed()) {
+        return false;
       }
-
-      end =
-          switch (c) {
-            case '"' -> quoted(end);
-            case '[' -> value.indexOf(']', end) + 1;
-            // Encoded words of some programs contain commas and other separators.
-            case '=' -> Math.max(encodedWordEnd(value, end), end + 1);
-            default -> end + 1;
-          };
-      end = end == 0 ? UNTERMINATED : end;
     }
-    if (end == start || end == UNTERMINATED) {
-      return UNTERMINATED;
+    int end = token.start();
+    if (end == start) {
+      return false;
     }
     Word word = new Word(value.substring(start, end), start, end, "");
     if (!words.isEmpty() && words.getLast().continues(word)) {
       Word before = words.removeLast();
       if (end - before.start() > JOINED_CHARS_MAX) {
-        return UNTERMINATED;
+        return false;
       }
-      words.add(before.with(word, value.substring(before.end(), start)));
-    } else {
-      words.add(word);
+      word = before.with(word, value.substring(before.end(), start));
     }
-    return end;
+    words.add(word);
+    return true;
   }
 
-  /** Returns the position after the encoded word (RFC 2047 2) at a position; 0 if there is none. */
-  private static int encodedWordEnd(String text, int start) {
-    int charsetEnd = text.startsWith("=?", start) ? text.indexOf('?', start + 2) : -1;
-    if (charsetEnd < 0
-        || !text.startsWith("?", charsetEnd + 2)
-        || "BbQq".indexOf(text.charAt(charsetEnd + 1)) < 0
-        || !CHARSET.matches(text.substring(start + 2, charsetEnd))) {
-      return 0;
-    }
-    int end = text.indexOf('?', charsetEnd + 3);
-    return text.startsWith("?=", end) ? end + 2 : 0;
-  }
-
-  private int quoted(int start) {
-    for (int i = start + 1; i < value.length(); i++) {
-      char c = value.charAt(i);
-      if (c == '"') {
-        return i + 1;
-      }
-      i += c == '\\' ? 1 : 0;
-    }
-    return UNTERMINATED;
-  }
-
-  private int comment(int start) {
-    int depth = 0;
-    for (int i = start; i < value.length(); i++) {
-      switch (value.charAt(i)) {
-        case '\\' -> i++;
-        case '(' -> depth++;
-        case ')' -> {
-          depth--;
-          if (depth == 0) {
-            return i + 1;
-          }
-        }
-        default -> {}
-      }
-    }
-    return UNTERMINATED;
+  private boolean isPartOfWord() {
+    return switch (token.kind()) {
+      case WORD, QUOTED, LITERAL -> true;
+      case SPECIAL -> token.isAnyOf("\\]");
+      case BLANKS, COMMENT, END -> false;
+    };
   }
 
   private void replace(Word address) {
     boolean contiguous = address.end() - address.start() == address.text().length();
     if (IntStream.range(0, address.text().length())
-            .anyMatch(start -> encodedWordEnd(address.text(), start) > 0)
+            .anyMatch(start -> FieldTokenizer.encodedWordEnd(address.text(), start) > 0)
         || (address.text().indexOf('@') < 0 && !contiguous)) {
       return; // A display name without an address.
     }

@@ -2,6 +2,8 @@ package io.mailraft.mail.address;
 
 import com.google.re2j.Pattern;
 import io.mailraft.mail.InputException;
+import io.mailraft.mail.syntax.FieldTokenizer;
+import io.mailraft.mail.syntax.FieldTokenizer.Kind;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,12 +29,13 @@ public final class AddressList {
   private final String path;
   private final String text;
   private final AddressLimit limit;
-  private int position;
+  private final FieldTokenizer token;
 
   private AddressList(String path, String text, AddressLimit limit) {
     this.path = path;
     this.text = text;
     this.limit = limit;
+    this.token = new FieldTokenizer(text, FieldTokenizer.Syntax.ADDRESSES);
   }
 
   /**
@@ -83,13 +86,12 @@ public final class AddressList {
 
   private List<NamedAddress> list(boolean inGroup) throws InputException {
     List<NamedAddress> result = new ArrayList<>();
-    while (position < text.length()) {
-      char c = text.charAt(position);
-      if (inGroup && c == ';') {
+    while (!token.atEnd()) {
+      if (inGroup && token.isAnyOf(";")) {
         return result;
       }
-      if (c == ',' || c == ';' || c == ' ' || c == '\t') {
-        position++;
+      if (token.isAnyOf(",;") || token.kind() == Kind.BLANKS) {
+        token.next();
       } else {
         result.addAll(item(inGroup));
       }
@@ -135,38 +137,32 @@ public final class AddressList {
   /** Parses a mailbox or a group. A comment alone yields nothing. */
   private List<NamedAddress> item(boolean inGroup) throws InputException {
     Item item = new Item();
-    while (position < text.length()) {
+    for (; !token.atEnd(); token.next()) {
       if (item.words.size() > WORDS_MAX) {
         throw invalid("an address has more than " + WORDS_MAX + " words");
       }
-      char c = text.charAt(position);
-      switch (c) {
-        case ' ', '\t' -> {
-          position++;
-          item.space();
+      checkToken();
+      if (token.isAnyOf(",;")) {
+        break;
+      } else if (token.isAnyOf("<")) {
+        return List.of(angleAddress(item));
+      } else if (token.isAnyOf(":")) {
+        if (inGroup) {
+          throw invalid("nested group");
         }
-        case '"' -> quoted(item);
-        case '(' -> {
-          comment(item.comment, 0);
-          item.space();
-        }
-        case '[' -> literal(item);
-        case '<' -> {
-          return List.of(angleAddress(item));
-        }
-        case ',', ';' -> {
-          return plainAddress(item);
-        }
-        case ':' -> {
-          if (inGroup) {
-            throw invalid("nested group");
-          }
-          position++;
-          return List.of(group(item));
-        }
-        case ')', '>', ']' -> throw invalid("unexpected '" + c + "'");
-        case '\\' -> throw invalid("backslash outside of quotes");
-        default -> word(item);
+        return List.of(group(item));
+      } else if (token.kind() == Kind.SPECIAL) {
+        throw invalid(
+            token.isAnyOf("\\")
+                ? "backslash outside of quotes"
+                : "unexpected '" + token.text() + "'");
+      } else if (token.kind() == Kind.COMMENT) {
+        item.comment.append(token.content());
+        item.space();
+      } else if (token.kind() == Kind.BLANKS) {
+        item.space();
+      } else {
+        item.word(token.text(), token.content());
       }
     }
     return plainAddress(item);
@@ -193,105 +189,45 @@ public final class AddressList {
     return List.of(Mailbox.of(path, item.comment.toString().strip(), address));
   }
 
-  private void word(Item item) {
-    int start = position;
-    while (position < text.length() && " \t\"()<>[],;:\\".indexOf(text.charAt(position)) < 0) {
-      position++;
-    }
-    String word = text.substring(start, position);
-    item.word(word, word);
-  }
-
-  private void quoted(Item item) throws InputException {
-    int start = position++;
-    StringBuilder decoded = new StringBuilder();
-    while (position < text.length() && text.charAt(position) != '"') {
-      if (text.charAt(position) == '\\') {
-        position++;
-      }
-      if (position < text.length()) {
-        decoded.append(text.charAt(position++));
-      }
-    }
-    if (position >= text.length()) {
-      throw invalid("missing closing quote");
-    }
-    position++;
-    item.word(text.substring(start, position), decoded.toString());
-  }
-
-  private void comment(StringBuilder target, int depth) throws InputException {
-    if (depth == COMMENT_DEPTH_MAX) {
+  private void checkToken() throws InputException {
+    if (token.kind() == Kind.COMMENT && token.depth() > COMMENT_DEPTH_MAX) {
       throw invalid("comments are nested too deeply");
     }
-    position++;
-    while (position < text.length()) {
-      char c = text.charAt(position);
-      if (c == '(') {
-        comment(target, depth + 1);
-      } else if (c == ')') {
-        position++;
-        return;
-      } else {
-        if (c == '\\') {
-          position++;
-        }
-        if (position < text.length()) {
-          target.append(text.charAt(position++));
-        }
-      }
+    if (token.isUnclosed()) {
+      throw invalid(
+          switch (token.kind()) {
+            case QUOTED -> "missing closing quote";
+            case COMMENT -> "missing ')' at the end of a comment";
+            default -> "missing ']'";
+          });
     }
-    throw invalid("missing ')' at the end of a comment");
-  }
-
-  private void literal(Item item) throws InputException {
-    int end = text.indexOf(']', position);
-    if (end < 0) {
-      throw invalid("missing ']'");
-    }
-    String literal = text.substring(position, end + 1);
-    position = end + 1;
-    item.word(literal, literal);
   }
 
   /** Parses an address in angle brackets, and comments up to the next separator. */
   private Mailbox angleAddress(Item named) throws InputException {
-    position++;
-    Item inner = new Item();
-    boolean open = true;
-    while (open) {
-      if (position >= text.length()) {
-        throw invalid("missing '>'");
+    StringBuilder address = new StringBuilder();
+    for (token.next(); !token.isAnyOf(">"); token.next()) {
+      if (token.atEnd() || token.isAnyOf("<")) {
+        throw invalid(token.atEnd() ? "missing '>'" : "unexpected '<' after '<'");
       }
-      char c = text.charAt(position);
-      switch (c) {
-        case '>' -> {
-          position++;
-          open = false;
-        }
-        case '"' -> quoted(inner);
-        case '(' -> comment(named.comment, 0);
-        case '[' -> literal(inner);
-        case '<' -> throw invalid("unexpected '<' after '<'");
-        default -> {
-          inner.raw.append(c);
-          position++;
-        }
+      checkToken();
+      if (token.kind() == Kind.COMMENT) {
+        named.comment.append(token.content());
+      } else {
+        address.append(text, token.start(), token.end());
       }
     }
-    while (position < text.length() && ",;".indexOf(text.charAt(position)) < 0) {
-      char c = text.charAt(position);
-      if (c == '(') {
-        comment(named.comment, 0);
-      } else if (c == ' ' || c == '\t') {
-        position++;
-      } else {
+    for (token.next(); !token.atEnd() && !token.isAnyOf(",;"); token.next()) {
+      if (token.kind() == Kind.COMMENT) {
+        checkToken();
+        named.comment.append(token.content());
+      } else if (token.kind() != Kind.BLANKS) {
         throw invalid("missing comma after '>'");
       }
     }
     limit.count(path);
     String name = named.name.isEmpty() ? named.comment.toString() : named.name.toString();
-    return Mailbox.of(path, name.strip(), inner.raw.toString().strip());
+    return Mailbox.of(path, name.strip(), address.toString().strip());
   }
 
   private MailboxGroup group(Item named) throws InputException {
@@ -299,16 +235,17 @@ public final class AddressList {
       throw invalid("a group without a name");
     }
     limit.count(path);
+    token.next();
     List<Mailbox> members = new ArrayList<>();
     for (NamedAddress member : list(true)) {
       members.addAll(member.mailboxes());
     }
-    position++;
+    token.next();
     return new MailboxGroup(named.name.toString().strip(), members);
   }
 
   private InputException invalid(String what) {
-    int from = Math.max(0, Math.min(position, text.length()) - 30);
+    int from = Math.max(0, token.start() - 30);
     return InputException.field(
         path,
         what

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.common.base.CharMatcher;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import io.mailraft.mail.syntax.FieldTokenizer;
+import io.mailraft.mail.syntax.FieldTokenizer.Kind;
 import io.mailraft.router.EmailAddresses;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -163,29 +165,30 @@ public final class FromDomain {
   /** Replaces quoted strings, comments and all kinds of white space by blanks. */
   private static String withoutQuotes(String value) {
     StringBuilder text = new StringBuilder();
-    boolean quoted = false;
-    int comments = 0;
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      if (c == '\\' && (quoted || comments > 0)) {
-        i++;
-      } else if (c == '\\' && (value.startsWith("\"", i + 1) || value.startsWith("(", i + 1))) {
+    for (FieldTokenizer token = tokens(value); !token.atEnd(); token.next()) {
+      if (isQuotedOrComment(token)) {
+        // Programs disagree on what an open quote or comment contains, so it counts as invalid.
+        text.append(token.isUnclosed() ? " @" : " ");
+      } else if (token.isAnyOf("\\")
+          && (value.startsWith("\"", token.end()) || value.startsWith("(", token.end()))) {
         // Programs disagree on whether a quote or comment begins, so it counts as invalid.
         text.append("@;");
-      } else if (c == '"' && comments == 0) {
-        quoted = !quoted;
-        text.append(' ');
-      } else if (c == '(' && !quoted) {
-        comments++;
-        text.append(' ');
-      } else if (c == ')' && comments > 0) {
-        comments--;
-      } else if (!quoted && comments == 0) {
-        text.append(Character.isWhitespace(c) ? ' ' : c);
+      } else {
+        for (int i = token.start(); i < token.end(); i++) {
+          text.append(Character.isWhitespace(value.charAt(i)) ? ' ' : value.charAt(i));
+        }
       }
     }
-    // Programs disagree on what an open quote or comment contains, so it counts as invalid.
-    return text + (quoted || comments > 0 ? "@" : "");
+    return text.toString();
+  }
+
+  /** Returns the tokens without literals. {@link #all} covers programs that read literals first. */
+  private static FieldTokenizer tokens(String value) {
+    return new FieldTokenizer(value, FieldTokenizer.Syntax.ADDRESSES_WITHOUT_LITERALS);
+  }
+
+  private static boolean isQuotedOrComment(FieldTokenizer token) {
+    return token.kind() == Kind.QUOTED || token.kind() == Kind.COMMENT;
   }
 
   /**
@@ -194,37 +197,15 @@ public final class FromDomain {
    */
   public static Optional<String> of(String value) {
     StringBuilder mailbox = new StringBuilder();
-    boolean quoted = false;
     boolean angle = false;
-    int comments = 0;
-    scan:
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      if (c == '\\' && (quoted || comments > 0)) {
-        i++;
-      } else if (quoted) {
-        quoted = c != '"';
-      } else if (c == '(') {
-        comments++;
-      } else if (comments > 0) {
-        comments -= c == ')' ? 1 : 0;
-      } else {
-        switch (c) {
-          case '"' -> quoted = true;
-          case '<' -> {
-            angle = true;
-            mailbox.setLength(0);
-          }
-          case ':' -> mailbox.setLength(0);
-          case ',', ';', '>' -> {
-            if (angle || mailbox.indexOf("@") >= 0) {
-              break scan;
-            }
-            mailbox.setLength(0);
-          }
-          case ' ', '\t' -> {}
-          default -> mailbox.append(c);
-        }
+    for (FieldTokenizer token = tokens(value); !token.atEnd(); token.next()) {
+      if (token.isAnyOf(",;>") && (angle || mailbox.indexOf("@") >= 0)) {
+        break;
+      } else if (token.isAnyOf(",;><:")) {
+        angle |= token.isAnyOf("<");
+        mailbox.setLength(0);
+      } else if (token.kind() != Kind.BLANKS && !isQuotedOrComment(token)) {
+        mailbox.append(value, token.start(), token.end());
       }
     }
     if (!mailbox.isEmpty() && mailbox.charAt(mailbox.length() - 1) == '.') {

@@ -1,10 +1,10 @@
 package io.mailraft.mail.header;
 
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.plugin.HeaderSection;
 import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,9 +19,6 @@ import java.util.TreeMap;
  * but its {@link #copy} is independent at any time.
  */
 public final class EditableHeaders implements HeaderSection {
-  /** Character in place of bytes that are not UTF-8. */
-  private static final char REPLACEMENT = '\ufffd';
-
   /** Field with its bytes, which include the last CRLF. Nobody changes the array. */
   @SuppressWarnings("ArrayRecordComponent") // Lines are never compared.
   private record Line(Field field, byte[] bytes) {}
@@ -33,40 +30,17 @@ public final class EditableHeaders implements HeaderSection {
     this.lines = lines;
   }
 
-  /**
-   * Parses a header section, in which each line belongs to a field.
-   *
-   * @param length length of the section in bytes, without the empty line after it
-   */
-  public static EditableHeaders parse(byte[] section, int length) {
+  /** Returns a section with the fields of a parsed one. */
+  public static EditableHeaders of(HeaderFields fields) {
     List<Line> lines = new ArrayList<>();
-    int start = 0;
-    while (start < length) {
-      int end = start;
-      do {
-        while (end < length && section[end] != '\n') {
-          end++;
-        }
-        end = Math.min(end + 1, length);
-      } while (end < length && (section[end] == ' ' || section[end] == '\t'));
-      lines.add(line(Arrays.copyOfRange(section, start, end)));
-      start = end;
+    for (HeaderFields.Field field : fields) {
+      // Names in Latin-1 must survive if a hook changes the field.
+      lines.add(
+          new Line(
+              new Field(field.name(), field.readableValue()),
+              Arrays.copyOfRange(fields.section(), field.start(), field.end())));
     }
     return new EditableHeaders(List.copyOf(lines));
-  }
-
-  private static Line line(byte[] bytes) {
-    int nameEnd = 0;
-    while (bytes[nameEnd] > ' ' && bytes[nameEnd] != ':') {
-      nameEnd++;
-    }
-    String value = ParsedHeaders.value(bytes, nameEnd, bytes.length);
-    if (value.indexOf(REPLACEMENT) >= 0) {
-      // Old programs send names in Latin-1. They must survive if a hook changes the field.
-      value = ParsedHeaders.value(bytes, nameEnd, bytes.length, StandardCharsets.ISO_8859_1);
-    }
-    return new Line(
-        new Field(new String(bytes, 0, nameEnd, StandardCharsets.ISO_8859_1), value), bytes);
   }
 
   /** Returns an independent copy. */
@@ -150,7 +124,7 @@ public final class EditableHeaders implements HeaderSection {
   }
 
   private static boolean hasName(Line line, String name) {
-    return line.field().name().equalsIgnoreCase(name);
+    return AsciiCase.equal(line.field().name(), name);
   }
 
   private static Line encoded(String name, String value) {
@@ -170,6 +144,6 @@ public final class EditableHeaders implements HeaderSection {
     } catch (InputException | IllegalStateException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
-    return line(writer.bytes());
+    return of(HeaderFields.parse(writer.bytes())).lines.getFirst();
   }
 }

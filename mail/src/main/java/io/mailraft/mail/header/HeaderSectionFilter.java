@@ -28,6 +28,9 @@ import java.util.UUID;
  * header field. That line belongs to the body, and an empty line is inserted before it, as other
  * relays do.
  *
+ * <p>The filter works on lines as they arrive, with the rules of {@link HeaderFields} for names and
+ * values. That parser finds the same fields in the stored section.
+ *
  * <p>A section that exceeds a {@link Limit} must be refused. Other long fields, like To and
  * References, pass unchanged. The filter keeps only the beginning of the values that it reads.
  */
@@ -213,8 +216,7 @@ public final class HeaderSectionFilter {
     append("\r\n");
     append(firstBodyLine, 0, firstBodyLine.length);
     return new ParsedHeaders(
-        section,
-        fieldsEnd,
+        new HeaderFields(section, fieldsEnd),
         messageIdValue.get(),
         subjectValue.orElse(""),
         fromValue,
@@ -265,7 +267,7 @@ public final class HeaderSectionFilter {
 
   /** Returns the fields of the section. Must be called after {@link #seal}. */
   public EditableHeaders fields() {
-    return EditableHeaders.parse(section, length - firstBodyLine.length - 2);
+    return EditableHeaders.of(new HeaderFields(section, length));
   }
 
   private void endLine() {
@@ -281,7 +283,7 @@ public final class HeaderSectionFilter {
       length = lineStart;
       return;
     }
-    boolean folded = section[lineStart] == ' ' || section[lineStart] == '\t';
+    boolean folded = HeaderFields.isBlank(section[lineStart]);
     if (folded && fieldStart >= 0) {
       lineStart = length;
       checkField();
@@ -334,30 +336,10 @@ public final class HeaderSectionFilter {
             .matches();
   }
 
-  /**
-   * Returns whether the current line starts with a field name and a colon (RFC 5322 2.2, and 4.5
-   * for spaces before the colon).
-   */
+  /** Returns whether the current line begins a field, and remembers the end of its name. */
   private boolean startsField() {
-    int position = lineStart;
-    while (position < length && section[position] > ' ' && section[position] != ':') {
-      if (section[position] == 0x7f) {
-        return false;
-      }
-      position++;
-    }
-    int end = position;
-    if (end == lineStart) {
-      return false;
-    }
-    while (position < length && (section[position] == ' ' || section[position] == '\t')) {
-      position++;
-    }
-    if (position == length || section[position] != ':') {
-      return false;
-    }
-    nextNameEnd = end;
-    return true;
+    nextNameEnd = HeaderFields.nameEnd(section, lineStart, length);
+    return nextNameEnd >= 0;
   }
 
   /**
@@ -467,11 +449,11 @@ public final class HeaderSectionFilter {
   }
 
   private boolean hasName(String lowerCase) {
-    return ParsedHeaders.hasName(section, fieldStart, nameEnd, lowerCase);
+    return HeaderFields.isName(section, fieldStart, nameEnd, lowerCase);
   }
 
   private String value() {
-    return ParsedHeaders.value(section, nameEnd, lineStart);
+    return new HeaderFields.Field(section, fieldStart, nameEnd, lineStart).value();
   }
 
   /** Returns the part of a value that stays in memory, and counts it. */

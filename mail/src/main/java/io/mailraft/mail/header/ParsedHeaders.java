@@ -4,12 +4,9 @@ import io.mailraft.mail.address.FromDomain;
 import io.mailraft.router.RoutingHeaders;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,8 +19,7 @@ public final class ParsedHeaders implements RoutingHeaders {
   /** Length of a line (RFC 5322 2.1.1). An id cannot be folded. */
   private static final int MESSAGE_ID_BYTES_MAX = 998;
 
-  private final byte[] section;
-  private final int length;
+  private final HeaderFields fields;
   private final String messageId;
   private final String subjectValue;
   private final Optional<String> fromValue;
@@ -31,15 +27,13 @@ public final class ParsedHeaders implements RoutingHeaders {
   private final List<String> tagValues;
 
   ParsedHeaders(
-      byte[] section,
-      int length,
+      HeaderFields fields,
       String messageId,
       String subjectValue,
       Optional<String> fromValue,
       Optional<String> sendingZone,
       List<String> tagValues) {
-    this.section = section;
-    this.length = length;
+    this.fields = fields;
     this.messageId = messageId;
     this.subjectValue = subjectValue;
     this.fromValue = fromValue;
@@ -92,10 +86,10 @@ public final class ParsedHeaders implements RoutingHeaders {
 
   /** Returns the removed fields that still have an effect: X-Sending-Zone and X-Mailraft-Tag. */
   public byte[] removedFields() {
-    StringBuilder fields = new StringBuilder();
-    sendingZone.ifPresent(zone -> fields.append("X-Sending-Zone: ").append(zone).append("\r\n"));
-    tagValues.forEach(tag -> fields.append("X-Mailraft-Tag: ").append(tag).append("\r\n"));
-    return fields.toString().getBytes(StandardCharsets.UTF_8);
+    StringBuilder removed = new StringBuilder();
+    sendingZone.ifPresent(zone -> removed.append("X-Sending-Zone: ").append(zone).append("\r\n"));
+    tagValues.forEach(tag -> removed.append("X-Mailraft-Tag: ").append(tag).append("\r\n"));
+    return removed.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /**
@@ -104,96 +98,20 @@ public final class ParsedHeaders implements RoutingHeaders {
   @Override
   public Map<String, String> values(Set<String> names) {
     Map<String, String> values = new HashMap<>();
-    int position = 0;
-    while (position < length && values.size() < names.size()) {
-      int nameEnd = position;
-      while (nameEnd < length && section[nameEnd] > ' ' && section[nameEnd] != ':') {
-        nameEnd++;
-      }
-      int end = fieldEnd(nameEnd);
-      String name =
-          new String(section, position, nameEnd - position, StandardCharsets.ISO_8859_1)
-              .toLowerCase(Locale.ROOT);
+    for (HeaderFields.Field field : fields) {
+      String name = field.lowerCaseName();
       if (names.contains(name) && !values.containsKey(name)) {
-        values.put(name, value(section, nameEnd, end));
+        values.put(name, field.value());
       }
-      position = end;
-    }
-    return values;
-  }
-
-  /** Returns the values of all fields with a name, which is in lower case. */
-  public List<String> values(String name) {
-    List<String> values = new ArrayList<>(1);
-    int position = 0;
-    while (position < length) {
-      int nameEnd = position;
-      while (nameEnd < length && section[nameEnd] > ' ' && section[nameEnd] != ':') {
-        nameEnd++;
-      }
-      int end = fieldEnd(nameEnd);
-      if (hasName(section, position, nameEnd, name)) {
-        values.add(value(section, nameEnd, end));
-      }
-      position = end;
-    }
-    return values;
-  }
-
-  private int fieldEnd(int fromValue) {
-    int position = fromValue;
-    while (position < length) {
-      if (section[position++] == '\n'
-          && (position == length || (section[position] != ' ' && section[position] != '\t'))) {
+      if (values.size() == names.size()) {
         break;
       }
     }
-    return position;
+    return values;
   }
 
-  static boolean hasName(byte[] section, int start, int end, String lowerCase) {
-    if (end - start != lowerCase.length()) {
-      return false;
-    }
-    for (int i = 0; i < lowerCase.length(); i++) {
-      int b = section[start + i];
-      if (b >= 'A' && b <= 'Z') {
-        b += 'a' - 'A';
-      }
-      if (b != lowerCase.charAt(i)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /**
-   * Returns the value of a field.
-   *
-   * @param nameEnd end of the field name
-   * @param end end of the field
-   */
-  static String value(byte[] section, int nameEnd, int end) {
-    return value(section, nameEnd, end, StandardCharsets.UTF_8);
-  }
-
-  /** Returns the value of a field in a charset. */
-  static String value(byte[] section, int nameEnd, int end, Charset charset) {
-    int start = nameEnd;
-    while (section[start] != ':') {
-      start++;
-    }
-    String raw = new String(section, start + 1, end - start - 1, charset);
-    if (raw.indexOf('\r') == raw.length() - 2) {
-      return raw.strip();
-    }
-    StringBuilder unfolded = new StringBuilder(raw.length());
-    for (int i = 0; i < raw.length(); i++) {
-      char c = raw.charAt(i);
-      if (c != '\r' && c != '\n') {
-        unfolded.append(c);
-      }
-    }
-    return unfolded.toString().strip();
+  /** Returns the values of all fields with a name. Added and removed fields are not included. */
+  public List<String> values(String name) {
+    return fields.values(name);
   }
 }

@@ -1,40 +1,48 @@
 package io.mailraft.mail.mime;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mailraft.mail.header.HeaderFields;
 import java.io.ByteArrayOutputStream;
+import java.util.LinkedHashMap;
+import java.util.Objects;
+import java.util.SequencedMap;
 
 /** Changes of header sections before they are signed. */
 public final class HeaderEditor {
-  private static final String ENCODING = "content-transfer-encoding";
   private static final int LINE_BYTES_MAX = 998;
 
   private HeaderEditor() {}
 
   /**
-   * Writes a section with another Content-Transfer-Encoding. The default, 7bit, is written only if
-   * the section has the field.
+   * Writes a section in which some fields have other values. All other bytes stay, also lines that
+   * are not fields.
    *
-   * @param isMessage whether MIME-Version is added if it is missing
+   * @param header section without the empty line, which ends with CRLF
+   * @param values new values by the names of their fields; one character stands for one byte. A
+   *     value replaces the first field with its name, or is added at the end. Further fields with
+   *     this name are removed, and an empty value removes all of them.
    */
-  static void withEncoding(
-      HeaderFields header, String encoding, boolean isMessage, ByteArrayOutputStream out) {
-    byte[] field = ("Content-Transfer-Encoding: " + encoding + "\r\n").getBytes(US_ASCII);
-    boolean written = encoding.equals("7bit") && !header.has(ENCODING);
-    for (HeaderFields.Field each : header.fields()) {
-      if (!each.name().equals(ENCODING)) {
-        out.write(header.section(), each.start(), each.end() - each.start());
-      } else if (!written) {
-        out.writeBytes(field);
-        written = true;
+  public static void write(
+      HeaderFields header, SequencedMap<String, String> values, ByteArrayOutputStream out) {
+    SequencedMap<String, String> unwritten = new LinkedHashMap<>(values);
+    int copied = 0;
+    for (HeaderFields.Field field : header) {
+      for (String name : values.keySet()) {
+        if (field.hasName(name)) {
+          out.write(header.section(), copied, field.start() - copied);
+          copied = field.end();
+          writeField(name, Objects.requireNonNullElse(unwritten.remove(name), ""), out);
+        }
       }
     }
-    if (isMessage && !header.has("mime-version")) {
-      out.writeBytes("MIME-Version: 1.0\r\n".getBytes(US_ASCII));
-    }
-    if (!written) {
-      out.writeBytes(field);
+    out.write(header.section(), copied, header.section().length - copied);
+    unwritten.forEach((name, value) -> writeField(name, value, out));
+  }
+
+  private static void writeField(String name, String value, ByteArrayOutputStream out) {
+    if (!value.isEmpty()) {
+      out.writeBytes(fold((name + ": " + value + "\r\n").getBytes(ISO_8859_1)));
     }
   }
 

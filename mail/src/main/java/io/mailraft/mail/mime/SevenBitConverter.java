@@ -2,15 +2,18 @@ package io.mailraft.mail.mime;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MimeLimits;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.mail.syntax.FieldTokenizer;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 
 /**
@@ -29,6 +32,9 @@ public final class SevenBitConverter {
   private static final int LINE_BYTES = 1000;
 
   private static final int PART_HEADER_BYTES_MAX = 1 << 20;
+
+  private static final String ENCODING = "Content-Transfer-Encoding";
+  private static final String VERSION = "MIME-Version";
 
   /** Subtypes of {@code message} that contain a whole message. */
   private static final Set<String> MESSAGE_SUBTYPES = Set.of("rfc822", "global", "news");
@@ -248,8 +254,9 @@ public final class SevenBitConverter {
     checkLimits(section);
     ContentType type = ContentType.of(section);
     String encoding =
-        ContentType.withoutComment(section.value("content-transfer-encoding").orElse("7bit"))
-            .toLowerCase(Locale.ROOT);
+        AsciiCase.lower(
+            FieldTokenizer.withoutComments(
+                section.first(ENCODING).map(field -> field.value(ISO_8859_1)).orElse("7bit")));
     String newEncoding = encoding;
     boolean isIdentity =
         !encoding.equals("quoted-printable")
@@ -281,9 +288,17 @@ public final class SevenBitConverter {
     }
     if (sealed.isPresent()) {
       out.writeBytes(section.section());
-    } else {
-      HeaderEditor.withEncoding(section, newEncoding, ofMessage, out);
+      return;
     }
+    SequencedMap<String, String> changed = new LinkedHashMap<>();
+    if (ofMessage && !section.has(VERSION)) {
+      changed.put(VERSION, "1.0");
+    }
+    // 7bit is the default, so it needs no new field.
+    if (!newEncoding.equals("7bit") || section.has(ENCODING)) {
+      changed.put(ENCODING, newEncoding);
+    }
+    HeaderEditor.write(section, changed, out);
   }
 
   private void checkLimits(HeaderFields section) throws UnsendableContentException {
@@ -291,7 +306,8 @@ public final class SevenBitConverter {
       throw unsendable("more than " + MimeLimits.PARTS_MAX + " parts");
     }
     for (String name : List.of("content-type", "content-transfer-encoding")) {
-      if (section.value(name).orElse("").length() > MimeLimits.PARSED_FIELD_BYTES_MAX) {
+      if (section.first(name).map(field -> field.value(ISO_8859_1).length()).orElse(0)
+          > MimeLimits.PARSED_FIELD_BYTES_MAX) {
         throw unsendable(
             "the field "
                 + name

@@ -1,8 +1,13 @@
 package io.mailraft.mail.address;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.mail.header.HeaderFields;
+import java.util.List;
+import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,5 +86,45 @@ class FromDomainTest {
   void i13_a_very_long_name_counts_as_malformed(String word) {
     assertThat(FromDomain.all(word + "<a@shop.example>")).containsExactly("shop.example");
     assertThat(FromDomain.all(word.repeat(400) + "<a@shop.example>")).hasSizeGreaterThan(1);
+  }
+
+  @Test
+  void i12_the_sender_check_sees_each_domain_of_a_valid_address_list() {
+    List<String> pieces =
+        List.of(
+            "a@b.example",
+            "<c@d.example>",
+            "e@f.example",
+            "Ann ",
+            "\"",
+            "(",
+            ")",
+            "[",
+            "]",
+            "\\",
+            ",",
+            ";",
+            "g:",
+            " ",
+            "=?utf-8?q?",
+            "?=");
+    int compared = 0;
+    for (int seed = 0; seed < 30_000; seed++) {
+      Random random = new Random(seed);
+      StringBuilder value = new StringBuilder();
+      for (int i = random.nextInt(8); i >= 0; i--) {
+        value.append(pieces.get(random.nextInt(pieces.size())));
+      }
+      List<String> checked = FromDomain.all(value.toString());
+      for (String address :
+          HeaderFields.parse(("From:" + value).getBytes(UTF_8)).addresses("from")) {
+        // The empty text stands for an invalid domain, which restricted accounts cannot use.
+        assertThat(checked)
+            .as("%s", value)
+            .containsAnyOf(address.substring(address.lastIndexOf('@') + 1), "");
+        compared++;
+      }
+    }
+    assertThat(compared).isGreaterThan(1_000);
   }
 }

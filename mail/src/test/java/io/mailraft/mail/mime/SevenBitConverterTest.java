@@ -160,4 +160,15 @@ class SevenBitConverterTest {
     assertThat(text.replace("\r\n ", " ")).isEqualTo("A: b\r\n" + field);
     assertThat(text.lines().mapToInt(String::length).max().orElse(0)).isLessThan(999);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"text without a header", " A: 1", "A: 1\r\nno field\r\n folded\r\nB: 2"})
+  void i11_lines_of_a_part_header_that_are_no_fields_are_kept(String lines) throws Exception {
+    assertThat(
+            convert(
+                "Content-Type: multipart/mixed; boundary=b\r\n\r\n--b\r\n"
+                    + lines
+                    + "\r\n\r\n\u00fc\r\n--b--\r\n"))
+        .contains("--b\r\n" + lines + "\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n=FC");
+  }
 }

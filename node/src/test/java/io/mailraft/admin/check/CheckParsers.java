@@ -5,7 +5,7 @@ import io.mailraft.admin.check.spf.SpfEvaluation;
 import io.mailraft.admin.check.spf.SpfResult;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -56,6 +56,6 @@ public final class CheckParsers {
   }
 
   public static Object header(byte[] section) {
-    return HeaderCheck.check(HeaderList.parse(section, section.length), "example.com");
+    return HeaderCheck.check(HeaderFields.parse(section), "example.com");
   }
 }

@@ -65,6 +65,6 @@ public final class MimeParsers {
   }
 
   public static Object envelopeOfHeader(byte[] section) throws InputException {
-    return HeaderEnvelope.of(HeaderList.parse(section, section.length), AddressLimit.unreserved());
+    return HeaderEnvelope.of(HeaderFields.parse(section), AddressLimit.unreserved());
   }
 }

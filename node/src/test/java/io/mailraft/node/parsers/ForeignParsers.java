@@ -141,7 +141,9 @@ final class ForeignParsers {
     "«;\r\n a=b»",
     "; a=\"«\\\\»\"",
     "; a*=utf-8''«%41»",
-    "; boundary=«a»"
+    "; boundary=«a»",
+    "«;boundary*№=b»",
+    "; a=«b=»"
   };
   private static final String[] FIELDS = {
     "«a:\r\n»",
@@ -264,7 +266,7 @@ final class ForeignParsers {
             .within("Subject: …\r\n", ENCODED_WORDS)
             .shapes(FIELDS),
         ofText("address-list", text -> AddressList.parse("to", text))
-            .covers("AddressList")
+            .covers("AddressList FieldTokenizer")
             .refusesWith(InputException.class)
             .example("Ann <a@example.com>, group: b@example.com;")
             .special(ADDRESS + "\n", "…", "<…>")
@@ -276,7 +278,7 @@ final class ForeignParsers {
             .special(" ()1-", "…", "Sat, 31 Jan 2026 12:00:00 +0000 …", "2026-01-31T12:00:00.…")
             .shapes("«(»«)»", "«() »"),
         ofBytes("envelope-of-header", MimeParsers::envelopeOfHeader)
-            .covers("HeaderList HeaderEnvelope")
+            .covers("HeaderEnvelope")
             .refusesWith(InputException.class)
             .example("From: a@example.com\r\nTo: b@example.com\r\n")
             .within("From: a@example.com\r\nTo: …\r\n", ADDRESS_LISTS)
@@ -617,7 +619,7 @@ final class ForeignParsers {
                 "--b\r\n«Content-MD5:\r\n»\r\n",
                 "--b\r\nContent-Type: text/html; charset=utf-16\r\n\r\n«\u00010»\0<\0/\0b\0o\0d\0y"),
         ofBytes("report", ReportParsers::report)
-            .covers("ReportParser")
+            .covers("ReportParser HeaderSectionEnd")
             .example(REPORT + "Reporting-MTA: dns; a\r\n\r\nAction: failed\r\nStatus: 5.1.1\r\n")
             .special(
                 "(;\" \r\n-",

@@ -51,7 +51,7 @@ class ParserListTest {
           "Namespace EndedRow NotificationTable TimelineTable",
           "records that StateMachineFuzzTest covers",
           "QuotaCounter MemberList",
-          "stored messages, in which they only look for the empty line",
+          "stored messages, which they pass to HeaderSectionEnd and HeaderFields",
           "OriginalMessage StoredHeader",
           "values of a query, which QueryParameters limits to 1,000 characters",
           "SearchParameters CursorCipher",

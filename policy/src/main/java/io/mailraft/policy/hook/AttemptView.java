@@ -3,6 +3,7 @@ package io.mailraft.policy.hook;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.Claim;
 import io.mailraft.mail.header.EditableHeaders;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryAttempt;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,7 @@ import java.util.Optional;
 /** Attempt for one call of a hook. The state is taken from it when the hook returns. */
 public final class AttemptView implements DeliveryAttempt {
   private final State before;
-  private final EditableHeaders headers = EditableHeaders.parse(new byte[0], 0);
+  private final EditableHeaders headers = EditableHeaders.of(HeaderFields.parse(new byte[0]));
   private volatile Optional<String> source;
   private volatile List<String> keys;
 

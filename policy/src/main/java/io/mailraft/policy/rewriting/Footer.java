@@ -1,16 +1,15 @@
 package io.mailraft.policy.rewriting;
 
-import com.google.common.base.CharMatcher;
 import io.mailraft.config.rewriting.CopyRule;
 import io.mailraft.config.rewriting.FooterRule;
 import io.mailraft.config.rewriting.Rewriting;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.mail.mime.ContentType;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.ContentHook;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderSection;
 import io.mailraft.plugin.Message;
-import jakarta.mail.internet.ContentType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -90,8 +89,7 @@ public final class Footer implements ContentHook {
     try (InputStream in = content.openBody()) {
       body = in.readAllBytes();
     }
-    String encoding =
-        headers.values(ENCODING).stream().findFirst().map(TextPart::encoding).orElse("7bit");
+    String encoding = TextPart.encoding(headers.values(ENCODING).stream().findFirst());
     Optional<TextPart> changed = new TextPart(type, encoding, body).with(footer);
     if (changed.isEmpty()) {
       return;
@@ -102,8 +100,7 @@ public final class Footer implements ContentHook {
     boolean sameType = changed.get().type().equals(type);
     boolean sameEncoding = changed.get().encoding().equals(encoding);
     if (!sameType) {
-      headers.set(
-          TYPE, CharMatcher.anyOf("\r\n\t ").collapseFrom(changed.get().type().toString(), ' '));
+      headers.set(TYPE, changed.get().type().toString());
     }
     if (!sameEncoding) {
       headers.set(ENCODING, changed.get().encoding());

@@ -1,21 +1,21 @@
 package io.mailraft.policy.rewriting;
 
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MimeLimits;
-import jakarta.mail.MessagingException;
-import jakarta.mail.internet.ContentType;
-import jakarta.mail.internet.InternetHeaders;
-import jakarta.mail.internet.ParseException;
-import java.io.ByteArrayInputStream;
+import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.mime.ContentType;
+import io.mailraft.mail.mime.HeaderEditor;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Deque;
-import java.util.Locale;
+import java.util.LinkedHashMap;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
 
 /**
  * Writer that copies a MIME body (RFC 2046) and adds a footer to the text that readers show first.
@@ -31,8 +31,11 @@ final class FooterWriter {
   /** Parts whose header is parsed. Each can get a footer, which makes the message larger. */
   private static final int EXAMINED_PARTS_MAX = 100;
 
-  /** Limit of Content-Type. The library writes long parameters in quadratic time. */
+  /** Limit of Content-Type, which is written again if the charset changes. */
   private static final int TYPE_CHARS_MAX = 2_000;
+
+  private static final Set<String> UNCHANGED_MULTIPARTS =
+      Set.of("signed", "encrypted", "report", "digest");
 
   private static final byte[] LINE_END = {'\r', '\n'};
 
@@ -69,36 +72,29 @@ final class FooterWriter {
    */
   static boolean isEditable(ContentType type) {
     return isText(type)
-        || (type.match("multipart/*")
-            && !type.match("multipart/signed")
-            && !type.match("multipart/encrypted")
-            && !type.match("multipart/report")
-            && !type.match("multipart/digest")
-            && type.getParameter("boundary") != null);
+        || (type.type().equals("multipart")
+            && !UNCHANGED_MULTIPARTS.contains(type.subtype())
+            && type.boundary().isPresent());
   }
 
   static boolean isText(ContentType type) {
-    return type.match("text/plain") || type.match("text/html");
+    return type.mediaType().equals("text/plain") || type.mediaType().equals("text/html");
   }
 
-  /** Returns the Content-Type in a header section; empty if it is invalid. */
+  /** Returns the Content-Type in a header section; empty if it is invalid or too long. */
   static Optional<ContentType> type(Optional<String> value) {
-
-    if (value.isPresent() && value.get().length() > TYPE_CHARS_MAX) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(
-          value.isPresent() ? new ContentType(value.get()) : new ContentType("text/plain"));
-    } catch (ParseException e) {
-      return Optional.empty();
-    }
+    return value.isEmpty()
+        ? Optional.of(ContentType.DEFAULT)
+        : value
+            .filter(text -> text.length() <= TYPE_CHARS_MAX)
+            .map(ContentType::parse)
+            .filter(ContentType::wellFormed);
   }
 
   /** Copies parts up to the delimiter of an enclosing part. */
   private void multipart(ContentType type) throws IOException {
-    String boundary = "--" + type.getParameter("boundary");
-    boolean alternative = type.match("multipart/alternative");
+    String boundary = "--" + type.boundary().orElseThrow();
+    boolean alternative = type.subtype().equals("alternative");
     boundaries.push(boundary);
     copyToDelimiter(out);
     boolean first = true;
@@ -134,20 +130,18 @@ final class FooterWriter {
       in.writeTo(section);
       hasLine = in.next();
     }
-    boolean complete = hasLine && in.isEmptyLine();
-    Optional<InternetHeaders> headers =
-        complete ? headers(section.toByteArray()) : Optional.empty();
+    HeaderFields headers = HeaderFields.parse(section.toByteArray());
     Optional<ContentType> type =
-        headers
-            .filter(fields -> !isAttachment(fields))
-            .flatMap(fields -> type(Optional.ofNullable(fields.getHeader("Content-Type", null))))
-            .filter(found -> isEditable(found) && found.getParameter("name") == null);
+        hasLine && in.isEmptyLine() && !isAttachment(headers)
+            ? type(value(headers, "Content-Type"))
+                .filter(found -> isEditable(found) && found.parameter("name").isEmpty())
+            : Optional.empty();
     if (type.isEmpty()) {
       section.writeTo(out);
       copyToDelimiter(out);
     } else if (isText(type.get())) {
       hasLine = in.next();
-      text(headers.get(), type.get(), section);
+      text(headers, type.get());
     } else {
       section.writeTo(out);
       if (boundaries.size() < DEPTH_MAX) {
@@ -158,52 +152,46 @@ final class FooterWriter {
     }
   }
 
-  private static Optional<InternetHeaders> headers(byte[] section) {
-    try {
-      return Optional.of(new InternetHeaders(new ByteArrayInputStream(section)));
-    } catch (MessagingException e) {
-      return Optional.empty();
-    }
+  /** Returns the value of a field. One character stands for one byte, as in delimiters. */
+  private static Optional<String> value(HeaderFields headers, String name) {
+    return headers.first(name).map(field -> field.value(StandardCharsets.ISO_8859_1));
   }
 
-  private static boolean isAttachment(InternetHeaders headers) {
-    String disposition = headers.getHeader("Content-Disposition", null);
-    String lower = disposition == null ? "" : disposition.toLowerCase(Locale.ROOT).strip();
-    return lower.startsWith("attachment") || lower.contains("filename");
+  private static boolean isAttachment(HeaderFields headers) {
+    String disposition = AsciiCase.lower(value(headers, "Content-Disposition").orElse(""));
+    return disposition.startsWith("attachment") || disposition.contains("filename");
   }
 
-  private void text(InternetHeaders headers, ContentType type, ByteArrayOutputStream section)
-      throws IOException {
+  private void text(HeaderFields headers, ContentType type) throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     while (hasLine && !isDelimiter() && body.size() <= TEXT_BYTES_MAX) {
       in.writeTo(body);
       hasLine = in.next();
     }
-    String encoding = headers.getHeader("Content-Transfer-Encoding", null);
+    String encoding = TextPart.encoding(value(headers, "Content-Transfer-Encoding"));
     Optional<TextPart> changed =
         body.size() > TEXT_BYTES_MAX
             ? Optional.empty()
-            : new TextPart(type, TextPart.encoding(encoding), withoutLastLineEnd(body))
-                .with(footer);
+            : new TextPart(type, encoding, withoutLastLineEnd(body)).with(footer);
     if (changed.isEmpty()) {
-      section.writeTo(out);
+      out.write(headers.section());
       out.write(LINE_END);
       body.writeTo(out);
       copyToDelimiter(out);
       return;
     }
+    SequencedMap<String, String> values = new LinkedHashMap<>();
     if (!changed.get().type().equals(type)) {
-      headers.setHeader("Content-Type", changed.get().type().toString());
+      values.put("Content-Type", changed.get().type().toString());
     }
-    if (!changed.get().encoding().equals(TextPart.encoding(encoding))) {
-      headers.setHeader("Content-Transfer-Encoding", changed.get().encoding());
+    if (!changed.get().encoding().equals(encoding)) {
+      values.put("Content-Transfer-Encoding", changed.get().encoding());
     }
-    headers.removeHeader("Content-Length");
-    headers.removeHeader("Content-MD5");
-    for (String line : Collections.list(headers.getAllHeaderLines())) {
-      out.write(line.getBytes(StandardCharsets.ISO_8859_1));
-      out.write(LINE_END);
-    }
+    values.put("Content-Length", "");
+    values.put("Content-MD5", "");
+    ByteArrayOutputStream section = new ByteArrayOutputStream();
+    HeaderEditor.write(headers, values, section);
+    section.writeTo(out);
     out.write(LINE_END);
     changed.get().writeTo(out);
     out.write(LINE_END);

@@ -5,8 +5,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.mail.mime.ContentType;
+import io.mailraft.mail.syntax.FieldTokenizer;
 import jakarta.mail.MessagingException;
-import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.MimeUtility;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -18,9 +19,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetEncoder;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Body part with text. The footer is added to the bytes of the text, so that the text itself cannot
@@ -64,10 +63,10 @@ final class TextPart {
   /**
    * Returns the transfer encoding in lower case.
    *
-   * @param value value of the header field; null if there is none
+   * @param value value of the header field; empty if there is none
    */
-  static String encoding(@Nullable String value) {
-    return value == null ? SEVEN_BIT : value.strip().toLowerCase(Locale.ROOT);
+  static String encoding(Optional<String> value) {
+    return value.map(FieldTokenizer::withoutComments).map(AsciiCase::lower).orElse(SEVEN_BIT);
   }
 
   /**
@@ -101,9 +100,7 @@ final class TextPart {
           text = decoded.get().getBytes(UTF_8);
           characters = new String(text, ISO_8859_1);
           charset = UTF_8;
-          changed =
-              new ContentType(type.getPrimaryType(), type.getSubType(), type.getParameterList());
-          changed.setParameter("charset", "UTF-8");
+          changed = type.withCharset("UTF-8");
         }
       }
       FooterText bytes =
@@ -119,7 +116,7 @@ final class TextPart {
   }
 
   private boolean isHtml() {
-    return type.match("text/html");
+    return type.subtype().equals("html");
   }
 
   private byte[] decode() throws IOException, MessagingException {
@@ -139,9 +136,11 @@ final class TextPart {
 
   /** Returns the charset of the text. Unknown ones are treated as ASCII. */
   private Charset charset() {
-    String name = type.getParameter("charset");
     try {
-      return name == null ? US_ASCII : Charset.forName(MimeUtility.javaCharset(name));
+      return type.parameter("charset")
+          .map(MimeUtility::javaCharset)
+          .map(Charset::forName)
+          .orElse(US_ASCII);
     } catch (IllegalArgumentException e) {
       return US_ASCII;
     }

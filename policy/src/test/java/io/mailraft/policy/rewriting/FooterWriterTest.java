@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.rewriting.FooterRule;
 import io.mailraft.config.rewriting.RuleCondition;
+import io.mailraft.mail.mime.ContentType;
 import jakarta.mail.BodyPart;
 import jakarta.mail.Session;
-import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeMultipart;
 import java.io.ByteArrayInputStream;
@@ -50,7 +50,7 @@ final class FooterWriterTest {
             return super.read(block, offset, Math.min(length, size));
           }
         };
-    new FooterWriter(new LineInput(in), out, footer).copy(new ContentType(type));
+    new FooterWriter(new LineInput(in), out, footer).copy(ContentType.parse(type));
     return out.toString(ISO_8859_1).replace("\r\n", "\n");
   }
 
@@ -119,7 +119,10 @@ final class FooterWriterTest {
   @ValueSource(
       strings = {
         "multipart/signed; boundary=x",
+        "multipart/signed x; boundary=x",
         "multipart/encrypted; boundary=x",
+        "text/plain charset=utf-16",
+        "text/plain; name*=utf-8''notes.txt",
         "multipart/report; boundary=x",
         "multipart/digest; boundary=x",
         "application/pkcs7-mime",
@@ -162,7 +165,7 @@ final class FooterWriterTest {
   }
 
   private static TextPart part(String type, String encoding, String body) throws Exception {
-    return new TextPart(new ContentType(type), encoding, body.getBytes(ISO_8859_1));
+    return new TextPart(ContentType.parse(type), encoding, body.getBytes(ISO_8859_1));
   }
 
   private static String body(TextPart part) throws Exception {
@@ -246,5 +249,13 @@ final class FooterWriterTest {
   void i13_a_part_with_too_many_fields_is_copied() throws Exception {
     String body = "--b\n" + "a:\n".repeat(2_001) + "\nx\n--b--\n";
     assertThat(copy("multipart/mixed; boundary=b", body)).isEqualTo(body);
+  }
+
+  @Test
+  void the_other_lines_of_a_changed_header_keep_their_bytes() throws Exception {
+    assertThat(
+            copy(
+                "multipart/mixed; boundary=b", "--b\n first\nContent-MD5: x\nA :\t1\n\nx\n--b--\n"))
+        .startsWith("--b\n first\nA :\t1\nContent-Type: text/plain; charset=UTF-8\n");
   }
 }

@@ -6,7 +6,7 @@ import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,7 +57,7 @@ public final class HeaderEnvelope {
   }
 
   /** Returns the envelope from the header fields of a message alone. */
-  public static MailEnvelope of(HeaderList headers, AddressLimit limit) throws InputException {
+  public static MailEnvelope of(HeaderFields headers, AddressLimit limit) throws InputException {
     return new HeaderEnvelope(Optional.empty(), List.of(), limit).with(headers);
   }
 
@@ -66,7 +66,7 @@ public final class HeaderEnvelope {
    *
    * @throws InputException if there is no sender or no recipient
    */
-  public MailEnvelope with(HeaderList headers) throws InputException {
+  public MailEnvelope with(HeaderFields headers) throws InputException {
     List<Mailbox> to = new ArrayList<>(recipients);
     if (to.isEmpty()) {
       for (String name : List.of("to", "cc", "bcc")) {
@@ -88,7 +88,7 @@ public final class HeaderEnvelope {
     return new MailEnvelope(from, to, utf8);
   }
 
-  private String sender(HeaderList headers) throws InputException {
+  private String sender(HeaderFields headers) throws InputException {
     for (String name : List.of("from", "sender")) {
       List<Mailbox> found = headers.mailboxes(name, limit);
       if (!found.isEmpty()) {

@@ -70,7 +70,7 @@ public final class JsonMessageSubmitter {
           named.isPresent()
               ? named.get()
               : HeaderEnvelope.of(
-                  submission.headerLines(), AddressLimit.of(context.maxRecipients(), heap));
+                  submission.headerFields(), AddressLimit.of(context.maxRecipients(), heap));
       if (named.isEmpty()) {
         // For a raw message, the envelope is known only after its header fields are read.
         StreamedSubmission.check(mail, draft.dsn(), context);

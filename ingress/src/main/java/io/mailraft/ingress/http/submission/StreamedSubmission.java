@@ -12,7 +12,7 @@ import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.Mailbox;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.policy.hook.HookChain;
@@ -52,7 +52,7 @@ public final class StreamedSubmission implements AutoCloseable {
   private final HeapReservation heap;
 
   /**
-   * @param keepsHeaders whether the caller needs {@link #headerLines}
+   * @param keepsHeaders whether the caller needs {@link #headerFields}
    * @param heap heap reservation for the header section and its copy
    */
   public StreamedSubmission(
@@ -171,8 +171,8 @@ public final class StreamedSubmission implements AutoCloseable {
    * Returns the header section as received, including Bcc. The section is complete only after
    * {@link #end}.
    */
-  public HeaderList headerLines() {
-    return HeaderList.parse(headerCopy.toByteArray(), headerCopy.size());
+  public HeaderFields headerFields() {
+    return HeaderFields.parse(headerCopy.toByteArray());
   }
 
   /**

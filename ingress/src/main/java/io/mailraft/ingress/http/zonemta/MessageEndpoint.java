@@ -8,7 +8,7 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.model.ListedDelivery;
@@ -76,7 +76,7 @@ final class MessageEndpoint implements BlockingCalls.Call {
       QueueBrowser browser)
       throws IOException {
     Envelope envelope = message.envelope();
-    HeaderList lines = header.lines();
+    HeaderFields fields = header.fields();
     json.writeStringField("id", message.id().toString());
     json.writeStringField("interface", envelope.getListener());
     json.writeStringField("from", envelope.getSender());
@@ -111,23 +111,23 @@ final class MessageEndpoint implements BlockingCalls.Call {
     }
     json.writeEndObject();
     json.writeArrayFieldStart("headers");
-    for (HeaderList.Line line : lines.lines()) {
+    for (HeaderFields.Field field : fields) {
       json.writeStartObject();
-      json.writeStringField("key", line.key());
-      json.writeStringField("line", line.line());
+      json.writeStringField("key", field.lowerCaseName());
+      json.writeStringField("line", field.line());
       json.writeEndObject();
     }
     json.writeEndArray();
     json.writeStringField("messageId", envelope.getMessageId());
-    json.writeStringField("date", lines.value("date").orElse(""));
+    json.writeStringField("date", fields.value("date").orElse(""));
     json.writeStringField("subject", envelope.getSubject()); // ZoneMTA does not have this field.
     json.writeObjectFieldStart("parsedEnvelope");
-    writeFirst(json, "from", lines.addresses("from"));
-    writeAll(json, "to", lines.addresses("to"));
-    writeAll(json, "cc", lines.addresses("cc"));
-    writeAll(json, "bcc", lines.addresses("bcc"));
-    writeFirst(json, "replyTo", lines.addresses("reply-to"));
-    writeFirst(json, "sender", lines.addresses("sender"));
+    writeFirst(json, "from", fields.addresses("from"));
+    writeAll(json, "to", fields.addresses("to"));
+    writeAll(json, "cc", fields.addresses("cc"));
+    writeAll(json, "bcc", fields.addresses("bcc"));
+    writeFirst(json, "replyTo", fields.addresses("reply-to"));
+    writeFirst(json, "sender", fields.addresses("sender"));
     json.writeEndObject();
     json.writeNumberField("bodySize", message.contentBytes() - header.bytes());
     json.writeNumberField("created", envelope.getAcceptedMillis());

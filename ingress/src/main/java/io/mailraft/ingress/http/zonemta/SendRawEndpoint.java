@@ -60,7 +60,7 @@ final class SendRawEndpoint implements BlockingCalls.Call {
         throw new InputException(Fault.INVALID_CONTENT, "the body is empty");
       }
       submission.end();
-      MailEnvelope mail = envelope.with(submission.headerLines());
+      MailEnvelope mail = envelope.with(submission.headerFields());
       AcceptedMessage accepted = submission.commit(mail, DsnOptions.NONE);
       // The response follows the return of commit: a majority now has the message on disk (I1).
       SubmissionSupport.respond(exchange, mail, accepted);

@@ -1,7 +1,8 @@
 package io.mailraft.ingress.http.zonemta;
 
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.header.HeaderList;
+import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.HeaderSectionEnd;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.MessageContent;
@@ -11,17 +12,17 @@ import java.io.IOException;
 /**
  * Header section of a message in the queue.
  *
- * @param lines fields of the section
+ * @param fields fields of the section
  * @param bytes length of the section, including the empty line after it
  */
-record StoredHeader(HeaderList lines, long bytes) {
+record StoredHeader(HeaderFields fields, long bytes) {
   /**
    * Upper limit of a stored section: the largest limit that can be configured, and the fields that
    * are added.
    */
   private static final int BYTES_MAX = (64 << 20) + (64 << 10);
 
-  /** Heap for each byte of a section: the bytes, the text and the lines that are made from it. */
+  /** Heap for each byte of a section: the bytes, their copies, and the text of a field. */
   private static final int HEAP_PER_BYTE = 5;
 
   /**
@@ -42,7 +43,7 @@ record StoredHeader(HeaderList lines, long bytes) {
               InputException.take(heap, (long) HEAP_PER_BYTE * count, () -> "the header section");
               section.write(chunk, 0, count);
             });
-    return new StoredHeader(HeaderList.parse(section.toByteArray(), section.size()), bytes);
+    return new StoredHeader(HeaderFields.parse(section.toByteArray()), bytes);
   }
 
   /** Returns the length of the section, including the empty line after it. Keeps no content. */
@@ -58,21 +59,16 @@ record StoredHeader(HeaderList lines, long bytes) {
 
   private static long scan(MessageContent content, Sink sink) throws QueueException, IOException {
     long bytes = 0;
-    int lineBytes = 0;
+    HeaderSectionEnd search = new HeaderSectionEnd();
     while (bytes < BYTES_MAX) {
       byte[] chunk = content.next();
       if (chunk.length == 0) {
         break;
       }
-      for (int i = 0; i < chunk.length; i++) {
-        if (chunk[i] != '\n') {
-          lineBytes += chunk[i] == '\r' ? 0 : 1;
-        } else if (lineBytes == 0) {
-          sink.write(chunk, i + 1);
-          return bytes + i + 1;
-        } else {
-          lineBytes = 0;
-        }
+      int body = search.find(chunk, 0, chunk.length);
+      if (body >= 0) {
+        sink.write(chunk, body);
+        return bytes + body;
       }
       sink.write(chunk, chunk.length);
       bytes += chunk.length;

@@ -2,7 +2,7 @@ package io.mailraft.mail.header;
 
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
-import io.mailraft.mail.address.AddressList;
+import io.mailraft.mail.address.FormerAddressList;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.address.NamedAddress;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** Parsed header section of a message. Immutable. */
-public final class HeaderList {
+public final class FormerHeaderList {
   private final List<Line> lines;
 
   /**
@@ -29,7 +29,7 @@ public final class HeaderList {
     }
   }
 
-  private HeaderList(List<Line> lines) {
+  private FormerHeaderList(List<Line> lines) {
     this.lines = List.copyOf(lines);
   }
 
@@ -39,7 +39,7 @@ public final class HeaderList {
    *
    * @param length length of the section in bytes, with or without the empty line after it
    */
-  public static HeaderList parse(byte[] section, int length) {
+  public static FormerHeaderList parse(byte[] section, int length) {
     List<Line> lines = new ArrayList<>();
     String text = new String(section, 0, length, StandardCharsets.UTF_8);
     int start = 0;
@@ -52,7 +52,7 @@ public final class HeaderList {
       }
       start = end;
     }
-    return new HeaderList(lines);
+    return new FormerHeaderList(lines);
   }
 
   private static int fieldEnd(String text, int start) {
@@ -89,7 +89,7 @@ public final class HeaderList {
       if (line.key().equals(key)) {
         String name = line.line().substring(0, line.line().indexOf(':')).strip();
         for (NamedAddress namedAddress :
-            AddressList.parse("the header " + name, line.value(), limit)) {
+            FormerAddressList.parse("the header " + name, line.value(), limit)) {
           result.addAll(namedAddress.mailboxes());
         }
       }

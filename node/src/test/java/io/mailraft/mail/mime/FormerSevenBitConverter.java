@@ -1,0 +1,318 @@
+package io.mailraft.mail.mime;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.mailraft.config.value.MimeLimits;
+import io.mailraft.mail.header.FormerHeaderFields;
+import io.mailraft.mail.smtp.SmtpReply;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Streaming converter of a message to 7-bit content with short lines (RFC 6152 3, RFC 2045 6).
+ *
+ * <p>Each part gets an encoding of its own: text becomes quoted-printable, everything else base64.
+ * Parts that are already encoded are only corrected. Signed parts cannot be converted without
+ * breaking their signature, and fragments cannot be decoded alone (RFC 2046 5.2.2.1). If they
+ * contain something that the host does not accept, the message cannot be sent. Header fields keep
+ * their 8-bit characters.
+ *
+ * <p>Memory does not depend on the size of the message, except for header sections of parts.
+ */
+public final class FormerSevenBitConverter {
+  /** Length of a line that is allowed, with its CRLF (RFC 5321 4.5.3.1.6). */
+  private static final int LINE_BYTES = 1000;
+
+  private static final int PART_HEADER_BYTES_MAX = 1 << 20;
+
+  /** Subtypes of {@code message} that contain a whole message. */
+  private static final Set<String> MESSAGE_SUBTYPES = Set.of("rfc822", "global", "news");
+
+  /**
+   * Content that is sent unchanged or not at all. Its lines are checked instead of encoded.
+   *
+   * @param what name of the content for the reply
+   */
+  private record Sealed(String what) {}
+
+  private final BodyLimits limits;
+  private final Deque<byte[]> boundaries = new ArrayDeque<>();
+  private final byte[] line = new byte[LINE_BYTES];
+  private int filled;
+
+  /** Whether the buffer continues a line whose beginning was processed before. */
+  private boolean continued;
+
+  /** Header section of the current part while it is read. */
+  private Optional<ByteArrayOutputStream> header = Optional.empty();
+
+  /** Whether that part is a message in the message. */
+  private boolean isMessage;
+
+  /** Fields in that header section so far. */
+  private int fields;
+
+  private int parts;
+
+  private Optional<Sealed> sealed = Optional.empty();
+  private PartEncoder encoder = new FillerText();
+
+  private FormerSevenBitConverter(BodyLimits limits) {
+    this.limits = limits;
+  }
+
+  /**
+   * Creates a converter.
+   *
+   * @param section header section of the message, without the empty line
+   * @param out receives the converted header section, without the empty line
+   * @throws UnsendableContentException if the message cannot be converted
+   */
+  public static FormerSevenBitConverter begin(
+      FormerHeaderFields section, BodyLimits limits, ByteArrayOutputStream out)
+      throws UnsendableContentException {
+    FormerSevenBitConverter converter = new FormerSevenBitConverter(limits);
+    converter.beginPart(section, true, out);
+    return converter;
+  }
+
+  /** Converts the next bytes of the body. */
+  public void write(byte[] bytes, int offset, int count, ByteArrayOutputStream out)
+      throws UnsendableContentException {
+    for (int i = offset; i < offset + count; i++) {
+      if (filled == LINE_BYTES) {
+        // A CR stays in the buffer because its LF may follow.
+        int held = line[filled - 1] == '\r' ? 1 : 0;
+        onPiece(filled - held, false, out);
+        line[0] = '\r';
+        filled = held;
+        continued = true;
+      }
+      line[filled++] = bytes[i];
+      if (bytes[i] == '\n') {
+        int end = filled > 1 && line[filled - 2] == '\r' ? 2 : 1;
+        onPiece(filled - end, true, out);
+        filled = 0;
+        continued = false;
+      }
+    }
+  }
+
+  /** Returns the size of the header section of a part that is being read; 0 outside of one. */
+  public int partHeaderBytes() {
+    return header.map(ByteArrayOutputStream::size).orElse(0);
+  }
+
+  /** Ends the message. */
+  public void end(ByteArrayOutputStream out) throws UnsendableContentException {
+    if (filled > 0) {
+      onPiece(filled, false, out);
+      filled = 0;
+    }
+    if (header.isPresent()) {
+      out.writeBytes(header.get().toByteArray());
+      header = Optional.empty();
+    }
+    encoder.end(false, out);
+  }
+
+  /** Processes a line, or a piece of a line that does not fit into the buffer. */
+  private void onPiece(int count, boolean lineEnds, ByteArrayOutputStream out)
+      throws UnsendableContentException {
+    if (!continued && lineEnds && onBoundary(count, out)) {
+      return;
+    }
+    if (header.isPresent()) {
+      onHeader(header.get(), count, lineEnds, out);
+    } else if (sealed.isPresent()) {
+      check(sealed.get(), count, lineEnds);
+      out.write(line, 0, count);
+      if (lineEnds) {
+        out.write('\r');
+        out.write('\n');
+      }
+    } else {
+      encoder.text(line, 0, count, out);
+      if (lineEnds) {
+        encoder.lineEnd(out);
+      }
+    }
+  }
+
+  private void check(Sealed content, int count, boolean lineEnds)
+      throws UnsendableContentException {
+    if (!limits.longLines() && (continued || !lineEnds)) {
+      throw unsendable(content.what() + " has a line of more than 998 octets");
+    }
+    for (int i = 0; i < count && !limits.eightBit(); i++) {
+      if (line[i] < 0) {
+        throw unsendable(content.what() + " has 8-bit characters, which the host does not accept");
+      }
+    }
+  }
+
+  private static UnsendableContentException unsendable(String why) {
+    return new UnsendableContentException(
+        SmtpReply.of(554, "5.6.3", "The message cannot be converted: " + why));
+  }
+
+  /** Returns whether the line is a boundary, which ends the current part. */
+  private boolean onBoundary(int count, ByteArrayOutputStream out) {
+    if (count < 3 || line[0] != '-' || line[1] != '-') {
+      return false;
+    }
+    int depth = 0;
+    for (byte[] boundary : boundaries) {
+      int end = 2 + boundary.length;
+      if (count >= end && startsWith(boundary)) {
+        boolean closes = count >= end + 2 && line[end] == '-' && line[end + 1] == '-';
+        if (isBlank(closes ? end + 2 : end, count)) {
+          endPart(out);
+          isMessage = false;
+          for (int i = 0; i < depth + (closes ? 1 : 0); i++) {
+            boundaries.pop();
+          }
+          header = closes ? Optional.empty() : Optional.of(new ByteArrayOutputStream(256));
+          out.write(line, 0, count);
+          out.write('\r');
+          out.write('\n');
+          return true;
+        }
+      }
+      depth++;
+    }
+    return false;
+  }
+
+  private boolean startsWith(byte[] boundary) {
+    for (int i = 0; i < boundary.length; i++) {
+      if (line[2 + i] != boundary[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isBlank(int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (line[i] != ' ' && line[i] != '\t') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void endPart(ByteArrayOutputStream out) {
+    // A part without an empty line consists of its header only.
+    header.ifPresent(section -> out.writeBytes(section.toByteArray()));
+    encoder.end(true, out);
+    encoder = new FillerText();
+    sealed = Optional.empty();
+  }
+
+  private void onHeader(
+      ByteArrayOutputStream section, int count, boolean lineEnds, ByteArrayOutputStream out)
+      throws UnsendableContentException {
+    if (count > 0 || !lineEnds || continued) {
+      if (section.size() == 0) {
+        fields = 0;
+      }
+      if (!continued && line[0] != ' ' && line[0] != '\t' && ++fields > MimeLimits.FIELDS_MAX) {
+        throw unsendable("the header of a part has more than " + MimeLimits.FIELDS_MAX + " fields");
+      }
+      section.write(line, 0, count);
+      if (lineEnds) {
+        section.write('\r');
+        section.write('\n');
+      }
+      if (section.size() > PART_HEADER_BYTES_MAX) {
+        throw unsendable("the header of a part is too large");
+      }
+      return;
+    }
+    header = Optional.empty();
+    beginPart(FormerHeaderFields.parse(section.toByteArray()), isMessage, out);
+    out.write('\r');
+    out.write('\n');
+  }
+
+  /** Writes the header section of a part with its new encoding, and prepares for its content. */
+  private void beginPart(FormerHeaderFields section, boolean ofMessage, ByteArrayOutputStream out)
+      throws UnsendableContentException {
+    isMessage = false;
+    checkLimits(section);
+    FormerContentType type = FormerContentType.of(section);
+    String encoding =
+        FormerContentType.withoutComment(section.value("content-transfer-encoding").orElse("7bit"))
+            .toLowerCase(Locale.ROOT);
+    String newEncoding = encoding;
+    boolean isIdentity =
+        !encoding.equals("quoted-printable")
+            && !encoding.equals("base64")
+            && !encoding.startsWith("x-");
+    if (type.type().equals("multipart")) {
+      newEncoding = isIdentity ? "7bit" : encoding;
+      beginMultipart(type);
+    } else if (type.type().equals("message") && isIdentity) {
+      newEncoding = "7bit";
+      if (MESSAGE_SUBTYPES.contains(type.subtype())) {
+        header = Optional.of(new ByteArrayOutputStream(1024));
+        isMessage = true;
+      } else {
+        sealed = Optional.of(new Sealed("a part of type message/" + type.subtype()));
+      }
+    } else if (encoding.equals("quoted-printable")) {
+      encoder = new QuotedPrintableRepair();
+    } else if (encoding.equals("base64")) {
+      encoder = new Base64Repair();
+    } else if (!isIdentity) {
+      sealed = Optional.of(new Sealed("a part with the encoding " + encoding));
+    } else if (type.type().equals("text")) {
+      newEncoding = "quoted-printable";
+      encoder = new QuotedPrintableEncoder();
+    } else {
+      newEncoding = "base64";
+      encoder = new Base64Encoder();
+    }
+    if (sealed.isPresent()) {
+      out.writeBytes(section.section());
+    } else {
+      FormerHeaderEditor.withEncoding(section, newEncoding, ofMessage, out);
+    }
+  }
+
+  private void checkLimits(FormerHeaderFields section) throws UnsendableContentException {
+    if (++parts > MimeLimits.PARTS_MAX) {
+      throw unsendable("more than " + MimeLimits.PARTS_MAX + " parts");
+    }
+    for (String name : List.of("content-type", "content-transfer-encoding")) {
+      if (section.value(name).orElse("").length() > MimeLimits.PARSED_FIELD_BYTES_MAX) {
+        throw unsendable(
+            "the field "
+                + name
+                + " of a part is longer than "
+                + MimeLimits.PARSED_FIELD_BYTES_MAX
+                + " bytes");
+      }
+    }
+  }
+
+  private void beginMultipart(FormerContentType type) throws UnsendableContentException {
+    if (type.subtype().equals("signed")) {
+      sealed = Optional.of(new Sealed("a signed part"));
+      return;
+    }
+    if (type.boundary().isEmpty()) {
+      throw unsendable("a multipart has no boundary");
+    }
+    if (boundaries.size() == MimeLimits.DEPTH_MAX) {
+      throw unsendable("more than " + MimeLimits.DEPTH_MAX + " nested parts");
+    }
+    boundaries.push(type.boundary().get().getBytes(ISO_8859_1));
+  }
+}
