@@ -3,17 +3,15 @@ package io.mailraft.node;
 import io.mailraft.node.log.AcceptanceLog;
 import io.mailraft.node.log.MembershipLog;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Periodic task that logs changes in the state of the cluster. */
-final class ClusterLog implements AutoCloseable {
+final class ClusterLog {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLog.class);
-  private static final long INTERVAL_MILLIS = 500;
+  private static final Duration INTERVAL = Duration.ofMillis(500);
 
   /** Time after which a start that waits for other nodes is logged. */
   private static final Duration START_MAX = Duration.ofSeconds(30);
@@ -21,8 +19,6 @@ final class ClusterLog implements AutoCloseable {
   private final Queue queue;
   private final MembershipLog membership;
   private final AcceptanceLog acceptance = new AcceptanceLog(System::nanoTime);
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("cluster-log").factory());
 
   private long startNanos;
   private boolean isDelayLogged;
@@ -39,32 +35,21 @@ final class ClusterLog implements AutoCloseable {
     return acceptance;
   }
 
-  void start() {
+  void start(PeriodicTasks tasks) {
     startNanos = System.nanoTime();
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::update, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    tasks.every("cluster-log", INTERVAL, INTERVAL, this::update);
   }
 
   private void update() {
-    try {
-      // Before this node has joined, its replica applies old entries of the log.
-      if (queue.joined().isDone()) {
-        membership.update(queue.cluster().nodes());
-        acceptance.check(queue.refusalReason());
-      } else if (!isDelayLogged && System.nanoTime() - startNanos > START_MAX.toNanos()) {
-        isDelayLogged = true;
-        LOG.atWarn()
-            .addKeyValue("reason", queue.refusalReason().orElse("the start is slow"))
-            .log("this node has not joined the cluster yet");
-      }
-    } catch (RuntimeException e) {
-      LOG.error("cannot read the state of the cluster, retrying", e);
+    // Before this node has joined, its replica applies old entries of the log.
+    if (queue.joined().isDone()) {
+      membership.update(queue.cluster().nodes());
+      acceptance.check(queue.refusalReason());
+    } else if (!isDelayLogged && System.nanoTime() - startNanos > START_MAX.toNanos()) {
+      isDelayLogged = true;
+      LOG.atWarn()
+          .addKeyValue("reason", queue.refusalReason().orElse("the start is slow"))
+          .log("this node has not joined the cluster yet");
     }
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

@@ -81,6 +81,7 @@ import io.mailraft.node.http.HttpServers;
 import io.mailraft.node.http.NodeHealth;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.metrics.MeteredUploads;
+import io.mailraft.node.metrics.TaskMetrics;
 import io.mailraft.node.progress.ConnectionShedder;
 import io.mailraft.node.progress.DeliveryWork;
 import io.mailraft.node.progress.ProgressWatchdog;
@@ -105,6 +106,7 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
 import io.mailraft.security.account.UsersFile;
@@ -163,7 +165,12 @@ public final class Node implements AutoCloseable {
   private final MailraftConfig config;
   private final Optional<HostPort> sink;
   private final LoggingSetup logs;
-  private final FileWatcher settingsWatcher = new FileWatcher();
+  private final FileWatcher settingsWatcher;
+  private final PeriodicTasks tasks;
+
+  /** Tasks that end first, because the stop of the node does not need them. */
+  private final PeriodicTasks background;
+
   private volatile List<Setting> settings;
   private final PrometheusMeterRegistry metrics =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -240,7 +247,10 @@ public final class Node implements AutoCloseable {
     this.dataLock = DataDirectoryLock.take(config.node().dataDir());
     this.token = AdminToken.create(config.node().dataDir());
     String helo = config.delivery().helo().orElse(config.smtp().getFirst().hostname());
-    this.queue = Queue.open(settings(config), clock, onFatalError);
+    this.tasks = new PeriodicTasks(new FatalErrorHandler(onFatalError), new TaskMetrics(metrics));
+    this.background = tasks.group();
+    this.settingsWatcher = new FileWatcher("settings-files", background);
+    this.queue = Queue.open(settings(config), clock, tasks, onFatalError);
     SecretsKey secretsKey = SecretsKey.open(config.secretsKeyFile());
     SecretsKeyAgreement agreement =
         new SecretsKeyAgreement(
@@ -276,6 +286,7 @@ public final class Node implements AutoCloseable {
             queue.entries(),
             new HookLogins(hooks::acquire),
             secrets::get,
+            background,
             clock);
     DkimKeySelector signingKeys =
         new DkimKeySelector(
@@ -567,9 +578,9 @@ public final class Node implements AutoCloseable {
         new ZoneAdapter(config.node().id(), sink, queue, delivery, work, this::applyAssignment));
     watchdog.start();
     shedder.start();
-    joins.renewCertificate();
+    joins.renewCertificate(background);
     access.start();
-    clusterLog.start();
+    clusterLog.start(background);
     AdminServices adminServices =
         new AdminServices(
             List.of(
@@ -620,21 +631,21 @@ public final class Node implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IOException("node cannot join its cluster: " + e.getCause(), e);
     }
-    joins.start(audit);
+    joins.start(background, audit);
     hooks.awaitFirst();
     IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
-    dkimTasks.start();
-    automaticSuppression.start();
-    returnPaths.start();
-    forwardedSenders.start();
+    dkimTasks.start(background);
+    automaticSuppression.start(background);
+    returnPaths.start(background);
+    forwardedSenders.start(background);
     for (SmtpListener listener : smtp) {
-      listener.start();
+      listener.start(tasks);
     }
     api.open();
-    domainMonitor.start();
-    webhooks.start();
+    domainMonitor.start(background);
+    webhooks.start(background);
     quotaMonitor.start();
-    notificationSender.start();
+    notificationSender.start(background);
     return "mailraft "
         + config.node().id()
         + " ready: "
@@ -840,19 +851,11 @@ public final class Node implements AutoCloseable {
     watchdog.close();
     shedder.close();
     work.close();
-    settingsWatcher.close();
-    clusterLog.close();
+    notificationSender.close();
+    background.stop();
     api.endStreams();
-    domainMonitor.close();
     webhooks.stop();
     quotaMonitor.close();
-    notificationSender.close();
-    dkimTasks.close();
-    joins.close();
-    suppressed.close();
-    automaticSuppression.close();
-    returnPaths.close();
-    forwardedSenders.close();
     CompletableFuture<Void> httpServers =
         http.map(HttpServers::closeAsync).orElseGet(() -> CompletableFuture.completedFuture(null));
     try {
@@ -873,12 +876,14 @@ public final class Node implements AutoCloseable {
       if (!queue.awaitConfirmed(REPORT_GRACE)) {
         LOG.warn("unreported outcomes stay in the journal count={}", queue.unconfirmedOutcomes());
       }
+      background.close();
       webhooks.close();
       queue.handOverLeadership(LEADERSHIP_GRACE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     queue.close();
+    tasks.close();
     httpServers.join();
     api.close();
     hooks.close();

@@ -6,9 +6,9 @@ import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.join.Admission;
 import io.mailraft.security.join.CertificateRenewal;
 import io.mailraft.security.join.ClusterAuthority;
@@ -19,23 +19,13 @@ import io.mailraft.security.join.RotationLeader;
 import io.mailraft.security.join.RotationMember;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
-import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Admission of new nodes, the certificate of this one, and the rotation of the keys. */
-final class NodeJoins implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(NodeJoins.class);
+final class NodeJoins {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final MailraftConfig config;
@@ -49,12 +39,6 @@ final class NodeJoins implements AutoCloseable {
   private final KeyRotations rotations;
   private final RotationMember rotationMember;
   private final RotationLeader rotationLeader;
-
-  /** Last failure of each periodic task, which is logged once. Used only by {@link #thread}. */
-  private final Map<String, String> failures = new HashMap<>();
-
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("keys").factory());
 
   NodeJoins(
       MailraftConfig config, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
@@ -116,43 +100,23 @@ final class NodeJoins implements AutoCloseable {
    * Renews the certificate from now on, if the cluster issues it. Call this method before the node
    * joins its cluster: other nodes reject an expired certificate.
    */
-  void renewCertificate() {
+  void renewCertificate(PeriodicTasks tasks) {
     if (queue.peerCertificates().filter(PeerCertificates::issued).isPresent()) {
-      certificate.start();
-    }
-  }
-
-  private interface Task {
-    void run() throws QueueException, IOException, GeneralSecurityException;
-  }
-
-  private void review() {
-    run("read the key for secrets", secretsKey::reload);
-    run("report the key for secrets", agreement::announce);
-    run("delete used join tokens", () -> tokens.deleteUsed(config.node().id()));
-    run("take part in the key rotation", rotationMember::review);
-    run("advance the key rotation", rotationLeader::review);
-  }
-
-  private void run(String what, Task task) {
-    try {
-      task.run();
-      failures.remove(what);
-    } catch (QueueException e) {
-      LOG.debug("cannot {} without a majority, retrying", what, e);
-    } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      if (!thread.isShutdown() && !e.toString().equals(failures.put(what, e.toString()))) {
-        LOG.warn("cannot {}, retrying cause=\"{}\"", what, e.toString());
-      }
+      certificate.start(tasks);
     }
   }
 
   /**
    * Starts the periodic tasks. Admits new nodes from now on, if connections between nodes use TLS.
    */
-  void start(AuditEntries audit) {
-    var _ =
-        thread.scheduleWithFixedDelay(this::review, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  void start(PeriodicTasks tasks, AuditEntries audit) {
+    // One thread, because these tasks read and replace the same keys.
+    PeriodicTasks keys = tasks.group(Thread.ofVirtual().name("keys"));
+    keys.every("secrets-key-reload", INTERVAL, secretsKey::reload);
+    keys.every("secrets-key-report", INTERVAL, agreement::announce);
+    keys.every("join-token-cleanup", INTERVAL, () -> tokens.deleteUsed(config.node().id()));
+    keys.every("key-rotation-member", INTERVAL, rotationMember::review);
+    keys.every("key-rotation-leader", INTERVAL, rotationLeader::review);
     Optional<PeerCertificates> used = queue.peerCertificates();
     if (used.isEmpty()) {
       return;
@@ -167,11 +131,5 @@ final class NodeJoins implements AutoCloseable {
             queue::formatLevel,
             (address, node) -> audit.add("join token", address, "join node", node),
             InstantSource.system()));
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
-    certificate.close();
   }
 }

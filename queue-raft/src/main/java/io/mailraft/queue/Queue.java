@@ -83,6 +83,7 @@ import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Notifications;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.queue.submit.UploadFactory;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.queue.traffic.TrafficFile;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.io.IOException;
@@ -123,6 +124,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   private final QueueSettings settings;
   private final InstantSource clock;
+  private final PeriodicTasks tasks;
 
   private final NodeReplicas replicas;
   private final NodeLease lease;
@@ -152,19 +154,23 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   /**
    * Opens the databases and logs. Opens no port, and does not join the cluster yet.
    *
+   * @param tasks runner that must not be stopped before this queue is closed
    * @param broken called once, with the error, if a replica has failed; the process should then
    *     exit
    * @throws IOException if the data directory cannot be used; the message contains the remedy
    */
-  public static Queue open(QueueSettings settings, InstantSource clock, Consumer<Throwable> broken)
+  public static Queue open(
+      QueueSettings settings, InstantSource clock, PeriodicTasks tasks, Consumer<Throwable> broken)
       throws IOException {
-    return new Queue(settings, clock, broken);
+    return new Queue(settings, clock, tasks, broken);
   }
 
-  private Queue(QueueSettings settings, InstantSource clock, Consumer<Throwable> broken)
+  private Queue(
+      QueueSettings settings, InstantSource clock, PeriodicTasks tasks, Consumer<Throwable> broken)
       throws IOException {
     this.settings = settings;
     this.clock = clock;
+    this.tasks = tasks.group();
     this.disk = new DiskSpaceMonitor(settings.node().dataDir(), settings.queue().minFreeBytes());
     // Must be first: the code below creates the directory that marks the data directory as used.
     IdHighWaterMark idMark =
@@ -176,7 +182,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     ControlStateMachine control = new ControlStateMachine();
     this.assignments = new AssignmentFollower(control, settings.node().id());
     this.replicas =
-        new NodeReplicas(settings, clock, disk, control, assignments, traffic.history(), broken);
+        new NodeReplicas(
+            settings, clock, disk, control, assignments, traffic.history(), tasks, broken);
     this.documents = new ClusterDocuments(replicas.controlClient(), replicas.control());
     this.entries = new KeyValueStore(replicas.controlClient(), replicas.control());
     this.confirmation =
@@ -330,17 +337,18 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   public void start(Consumer<List<ClaimedDelivery>> claims, Host host) throws IOException {
     replicas.shards().forEach(shard -> serve(shard, claims));
     assignments.start(host, lease::assignmentApplied);
-    traffic.start();
-    replicas.every(Duration.ofSeconds(1), confirmation::review);
+    traffic.start(tasks);
+    tasks.every("document-confirmation", Duration.ofSeconds(1), confirmation::review);
     throttles.thread().start();
     quotaClient.thread().start();
     replicas.start(new NodeRequests(actions::onReport, host::explain, host::answer));
-    replicas.every(MembershipTask.INTERVAL, members::review);
-    replicas.every(SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
-    replicas.every(ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
-    replicas.every(REFUSAL_REPORT_INTERVAL, this::reportRefusals);
-    replicas.every(OPERATION_REVIEW_INTERVAL, selectionOperations::reviewIfLeading);
-    replicas.every(CLAIM_RETURN_INTERVAL, () -> returnClaimsWithOperation(host));
+    tasks.every("membership", MembershipTask.INTERVAL, members::review);
+    tasks.every("suspensions", SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
+    tasks.every("automatic-actions", ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
+    tasks.every("refusal-reports", REFUSAL_REPORT_INTERVAL, this::reportRefusals);
+    tasks.every(
+        "queue-operations", OPERATION_REVIEW_INTERVAL, selectionOperations::reviewIfLeading);
+    tasks.every("claim-returns", CLAIM_RETURN_INTERVAL, () -> returnClaimsWithOperation(host));
     Map<Long, Outcomes> left = journal.open();
     reporters.forEach(OutcomeReporter::start);
     left.forEach(
@@ -940,6 +948,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   public void close() {
     accepting = false;
     replicas.stopFollowing();
+    tasks.close();
     var _ = ids.thenAccept(MessageIdGenerator::close);
     assignments.close();
     throttles.close();

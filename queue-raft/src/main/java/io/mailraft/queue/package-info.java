@@ -22,6 +22,7 @@
  *   <li>{@code peer}: calls between nodes, over one stream for each pair of nodes
  *   <li>{@code remote}: shards of which this node has no replica
  *   <li>{@code grants}: shares of throttles and quotas
+ *   <li>{@code task}: the runner of periodic tasks
  * </ul>
  *
  * <pre>

@@ -11,6 +11,7 @@ import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,6 +93,7 @@ public final class LoneQueue {
             NodeAddresses.newBuilder().setReplyRules(REPLY_RULES).build(),
             "zones: {}\n"),
         InstantSource.system(),
+        new PeriodicTasks(),
         _ -> {});
   }
 }

@@ -15,6 +15,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.Upload;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -216,7 +217,7 @@ public final class QueueCluster implements AutoCloseable {
   public Queue open(String node) throws IOException {
     Files.createDirectories(data(node));
     Sink sink = sink(node);
-    Queue queue = Queue.open(settings(node), this::now, sink::broken);
+    Queue queue = Queue.open(settings(node), this::now, new PeriodicTasks(), sink::broken);
     sink.bind(queue);
     running.put(node, queue);
     queue.start(sink::take, sink);

@@ -10,15 +10,13 @@ import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * accepts. The key-value store has the time and result of the last check, so that only one node
  * checks a domain. A failure adds an event to the event stream.
  */
-public final class DomainMonitor implements AutoCloseable {
+public final class DomainMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DomainMonitor.class);
 
   /** Result of the last check by domain. */
@@ -65,10 +63,6 @@ public final class DomainMonitor implements AutoCloseable {
   private final Cache<String, Boolean> used =
       Caffeine.newBuilder().maximumSize(DOMAINS_MAX).expireAfterWrite(CHECK_INTERVAL).build();
 
-  /** One thread for each task, because checks can wait for slow name servers. */
-  private final ScheduledExecutorService threads =
-      Executors.newScheduledThreadPool(2, Thread.ofVirtual().name("domain-monitor-", 0).factory());
-
   /**
    * Creates the monitor, which begins with {@link #start}.
    *
@@ -91,37 +85,14 @@ public final class DomainMonitor implements AutoCloseable {
   }
 
   /** Starts the checks. The node must have joined its cluster. */
-  public void start() {
-    var _ =
-        threads.scheduleWithFixedDelay(
-            () -> run(heloNames::publish), 0, PUBLISH_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-    var _ =
-        threads.scheduleWithFixedDelay(
-            () -> run(this::round),
-            ROUND_INTERVAL.toMillis(),
-            ROUND_INTERVAL.toMillis(),
-            TimeUnit.MILLISECONDS);
+  public void start(PeriodicTasks tasks) {
+    tasks.every("helo-name", PUBLISH_INTERVAL, heloNames::publish);
+    tasks.every("domain-checks", ROUND_INTERVAL, ROUND_INTERVAL, this::round);
   }
 
   /** Remembers a domain that sends mail. Does not block. */
   public void onUse(String domain) {
     used.put(domain, true);
-  }
-
-  /** Periodic task. */
-  @FunctionalInterface
-  private interface Task {
-    void run() throws QueueException;
-  }
-
-  private static void run(Task task) {
-    try {
-      task.run();
-    } catch (QueueException e) {
-      LOG.debug("domain checks interrupted, retrying", e);
-    } catch (RuntimeException e) {
-      LOG.warn("domain checks failed, retrying", e);
-    }
   }
 
   /** Checks the domains whose check is due. */
@@ -199,10 +170,5 @@ public final class DomainMonitor implements AutoCloseable {
   /** Returns sender domains that failed their last check, up to a maximum number. */
   public List<String> failed(int limit) {
     return failures().limit(limit).map(Row::key).toList();
-  }
-
-  @Override
-  public void close() {
-    threads.shutdownNow();
   }
 }

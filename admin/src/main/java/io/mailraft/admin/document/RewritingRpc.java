@@ -75,11 +75,10 @@ public final class RewritingRpc {
           request.getYaml().isEmpty()
               ? current.get().orElse(ClusterDocumentSettings.NONE)
               : ClusterDocumentYaml.parse(request.getYaml(), "cluster document");
-      try (SrsSenders forwarding = senders.apply(document)) {
-        return request.getMessage().isEmpty()
-            ? address(request.getAddress(), document, forwarding)
-            : message(request, document, forwarding);
-      }
+      SrsSenders forwarding = senders.apply(document);
+      return request.getMessage().isEmpty()
+          ? address(request.getAddress(), document, forwarding)
+          : message(request, document, forwarding);
     } catch (IllegalArgumentException
         | ConfigException
         | InvalidContentException

@@ -66,14 +66,14 @@ class DomainMonitorTest {
                     : List.of(new SenderSource("node: n1", ADDRESS, "mail.example.com", "default")),
             domain -> List.of());
     SimpleMeterRegistry metrics = new SimpleMeterRegistry();
-    try (Queue queue = LoneQueue.open(directory);
-        DomainMonitor monitor =
-            new DomainMonitor(
-                check,
-                new HeloNames("n1", "mail.example.com", queue.entries()),
-                queue,
-                now::get,
-                metrics)) {
+    try (Queue queue = LoneQueue.open(directory)) {
+      DomainMonitor monitor =
+          new DomainMonitor(
+              check,
+              new HeloNames("n1", "mail.example.com", queue.entries()),
+              queue,
+              now::get,
+              metrics);
       queue.start(_ -> {}, new IdleHost());
       queue.joined().get(30, TimeUnit.SECONDS);
       try (EventStream stream = queue.history().follow(EventCursor.parse("0"))) {

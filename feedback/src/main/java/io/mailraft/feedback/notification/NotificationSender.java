@@ -34,6 +34,7 @@ import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.OpenNotification;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.queue.submit.Notifications;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.account.ReservedDomains;
 import io.micrometer.core.instrument.Counter;
@@ -48,7 +49,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -89,7 +89,7 @@ public final class NotificationSender implements AutoCloseable {
   private final SmtpConfig limits = ConfigLoader.defaults().smtp().getFirst();
 
   private final FailedNotifications failed = new FailedNotifications();
-  private final Thread thread;
+
   private volatile boolean open = true;
 
   /**
@@ -121,38 +121,24 @@ public final class NotificationSender implements AutoCloseable {
     this.isForwarded = isForwarded;
     this.reserved = reserved;
     this.clock = clock;
-    this.thread = Thread.ofVirtual().name("notifications").unstarted(this::run);
   }
 
-  public void start() {
-    thread.start();
+  /** Starts to look for open notifications, because the shards have no event for them. */
+  public void start(PeriodicTasks tasks) {
+    tasks.every("notifications", INTERVAL, this::sendAllDue);
   }
 
-  private void run() {
-    try {
-      while (open) {
-        if (!sendDue()) {
-          TimeUnit.NANOSECONDS.sleep(INTERVAL.toNanos()); // The shards have no event for it.
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void sendAllDue() {
+    boolean mayHaveMore = true;
+    while (open && mayHaveMore) {
+      mayHaveMore = sendDue();
     }
   }
 
   /** Writes some notifications. Returns whether all of them are stored. */
   private boolean sendDue() {
-    List<OpenNotification> due;
-    try {
-      due = notifications.due(ref -> failed.waits(ref, System.nanoTime()), PARALLEL);
-    } catch (StoreException e) {
-      // The node is stopping, or a snapshot replaces the replica.
-      LOG.debug("cannot read open notifications, retrying", e);
-      return false;
-    } catch (RuntimeException e) {
-      LOG.warn("cannot read open notifications, retrying error=\"{}\"", e.toString());
-      return false;
-    }
+    List<OpenNotification> due =
+        notifications.due(ref -> failed.waits(ref, System.nanoTime()), PARALLEL);
     boolean[] complete = {!due.isEmpty()};
     try (ExecutorService writers =
         Executors.newFixedThreadPool(
@@ -357,6 +343,5 @@ public final class NotificationSender implements AutoCloseable {
   @Override
   public void close() {
     open = false;
-    thread.interrupt();
   }
 }

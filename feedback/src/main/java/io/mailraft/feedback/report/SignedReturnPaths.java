@@ -6,6 +6,7 @@ import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
@@ -13,8 +14,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>The key is a secret of the cluster. It is created when the cluster document first has the
  * section {@code reports}. While this node cannot read the key, mail has its original senders.
  */
-public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
+public final class SignedReturnPaths implements ReturnPaths {
   /** Name of the secret with the key. */
   static final String SECRET = "return-path-key";
 
@@ -41,9 +40,6 @@ public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
   private final CurrentSettings document;
   private final SecretStore secrets;
   private final InstantSource clock;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("return-path-key").factory());
   private volatile Optional<byte[]> key = Optional.empty();
 
   /** Rounds in which the key could not be read. Nodes that have just started need a few. */
@@ -59,14 +55,9 @@ public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
   }
 
   /** Starts to watch the key. The node must have joined its cluster. */
-  public void start() {
+  public void start(PeriodicTasks tasks) {
     refresh();
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::refresh,
-            KEY_CHECK_INTERVAL.toMillis(),
-            KEY_CHECK_INTERVAL.toMillis(),
-            TimeUnit.MILLISECONDS);
+    tasks.every("return-path-key", KEY_CHECK_INTERVAL, KEY_CHECK_INTERVAL, this::refresh);
   }
 
   private void refresh() {
@@ -160,10 +151,5 @@ public final class SignedReturnPaths implements ReturnPaths, AutoCloseable {
    */
   Optional<ReturnPath> find(String text) {
     return key.flatMap(verifying -> ReturnPath.find(text, verifying, found -> !isExpired(found)));
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

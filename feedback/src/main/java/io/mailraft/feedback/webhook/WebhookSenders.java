@@ -8,6 +8,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,21 +17,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Senders of events to the endpoints of the cluster document. They run on the node that leads the
  * control group.
  */
 public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(WebhookSenders.class);
   private static final Duration REVIEW_INTERVAL = Duration.ofMillis(500);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
-  private static final int REVIEWS_PER_CLEANUP = 7200;
+  private static final Duration CLEANUP_INTERVAL = Duration.ofHours(1);
 
   private final Queue queue;
   private final WebhookClient client;
@@ -38,10 +33,7 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   private final EventJson json;
   private final WebhookMetrics metrics;
   private final Map<String, WebhookSender> senders = new ConcurrentHashMap<>();
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("webhooks").factory());
   private Webhooks known = Webhooks.NONE;
-  private int reviews;
 
   /**
    * @param clock wall clock, for the times of attempts
@@ -56,35 +48,34 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   }
 
   /** Starts to follow the cluster document and the leadership. The node must have joined. */
-  public void start() {
+  public void start(PeriodicTasks tasks) {
     queue.entries().onChange(WebhookPositions.NAMESPACE, this);
-    var _ =
-        timer.scheduleWithFixedDelay(
-            this::review, 0, REVIEW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    tasks.every("webhook-senders", REVIEW_INTERVAL, this::review);
+    tasks.every("webhook-cleanup", CLEANUP_INTERVAL, CLEANUP_INTERVAL, this::deleteOldStates);
+  }
+
+  private Webhooks configured() {
+    return queue
+        .assignment()
+        // An unknown key can be a filter.
+        .filter(assignment -> assignment.notUnderstood().isEmpty())
+        .map(assignment -> assignment.settings().webhooks())
+        .orElse(Webhooks.NONE);
   }
 
   private void review() {
-    try {
-      Webhooks configured =
-          queue
-              .assignment()
-              // An unknown key can be a filter.
-              .filter(assignment -> assignment.notUnderstood().isEmpty())
-              .map(assignment -> assignment.settings().webhooks())
-              .orElse(Webhooks.NONE);
-      if (!configured.equals(known)) {
-        metrics.names(configured.endpoints().keySet());
-        known = configured;
-      }
-      run(queue.entries().leading() ? configured.endpoints() : Map.of());
-      if (++reviews % REVIEWS_PER_CLEANUP == 0 && queue.entries().leading()) {
-        new WebhookStates(queue.entries())
-            .deleteExcept(configured.endpoints().keySet(), clock.millis());
-      }
-    } catch (QueueException e) {
-      LOG.debug("old webhook states not deleted, retrying", e);
-    } catch (RuntimeException e) {
-      LOG.error("webhooks not started, retrying", e);
+    Webhooks configured = configured();
+    if (!configured.equals(known)) {
+      metrics.names(configured.endpoints().keySet());
+      known = configured;
+    }
+    run(queue.entries().leading() ? configured.endpoints() : Map.of());
+  }
+
+  private void deleteOldStates() throws QueueException {
+    if (queue.entries().leading()) {
+      new WebhookStates(queue.entries())
+          .deleteExcept(configured().endpoints().keySet(), clock.millis());
     }
   }
 
@@ -151,24 +142,17 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
     senders.values().forEach(WebhookSender::onChange);
   }
 
-  /** Starts to stop all senders. Does not wait. */
+  /** Starts to stop all senders. Does not wait. Stop the periodic tasks first. */
   public void stop() {
-    timer.shutdownNow();
     senders.values().forEach(WebhookSender::stop);
   }
 
   /**
    * Stops all senders. Requests in progress have a moment to finish. Call before this node gives up
-   * the leadership, so that the next leader repeats nothing.
+   * the leadership, so that the next leader repeats nothing. Close the periodic tasks first.
    */
   @Override
   public void close() {
-    stop();
-    try {
-      var _ = timer.awaitTermination(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
     run(Map.of());
     client.close();
   }

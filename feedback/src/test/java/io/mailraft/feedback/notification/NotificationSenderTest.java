@@ -16,6 +16,7 @@ import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations.Action;
 import io.mailraft.queue.submit.Upload;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
 import io.mailraft.testkit.cluster.Await;
@@ -29,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +41,8 @@ class NotificationSenderTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int SHARDS = 4;
   private static final int MESSAGES = 80;
+
+  @AutoClose private final PeriodicTasks tasks = new PeriodicTasks();
 
   /** Time that each notification takes, so that they overlap. */
   private static final Duration SLOW = Duration.ofMillis(500);
@@ -70,7 +74,7 @@ class NotificationSenderTest {
       for (int i = 0; i < MESSAGES; i++) {
         submitAndCancel(queue, "Subject: x\r\n\r\ntext\r\n");
       }
-      sender.start();
+      sender.start(tasks);
       Await.until(
           TIMEOUT,
           "all notifications are stored",
@@ -97,7 +101,7 @@ class NotificationSenderTest {
                 new SimpleMeterRegistry())) {
       Await.until(TIMEOUT, "the queue is ready", () -> queue.notReadyReason().isEmpty());
       MessageId id = submitAndCancel(queue, header + "\r\nthe body\r\n");
-      sender.start();
+      sender.start(tasks);
       Supplier<StoredEvent> last =
           () -> queue.history().events(id, "", 10).events().getLast().what();
       Await.until(

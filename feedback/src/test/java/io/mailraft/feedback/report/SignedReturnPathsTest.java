@@ -9,6 +9,7 @@ import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.feedback.report.SignedReturnPaths.Validity;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -61,14 +62,15 @@ final class SignedReturnPathsTest {
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     SecretsKeyAgreement agreement =
         new SecretsKeyAgreement("n1", key, false, queue.entries(), () -> List.of("n1"));
-    try (SignedReturnPaths paths =
-        new SignedReturnPaths(
-            () -> Optional.of(document), new SecretStore(key, agreement, queue.entries()), clock)) {
+    try (PeriodicTasks tasks = new PeriodicTasks()) {
+      SignedReturnPaths paths =
+          new SignedReturnPaths(
+              () -> Optional.of(document), new SecretStore(key, agreement, queue.entries()), clock);
       assertThat(paths.of(claim("default", "shop@example.com", Duration.ZERO))).isEmpty();
       assertThat(paths.check("bob")).isEqualTo(Validity.FORGED);
       assertThat(paths.check("bounce-" + "0".repeat(18) + "-1-1-" + "0".repeat(20)))
           .isEqualTo(Validity.UNKNOWN);
-      paths.start();
+      paths.start(tasks);
       Await.until(
           Duration.ofSeconds(30),
           "the key",

@@ -1,14 +1,14 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * Thread that ends connections of a listener after their deadline. It checks all connections
+ * Task that ends connections of a listener after their deadline. It checks all connections
  * periodically, so reads need no timer. It also bounds writes, for which sockets have no timeout.
  */
-final class ReadDeadlines implements AutoCloseable {
+final class ReadDeadlines {
   private static final Duration TICK_MIN = Duration.ofMillis(10);
   private static final Duration TICK_MAX = Duration.ofMillis(250);
 
@@ -16,8 +16,7 @@ final class ReadDeadlines implements AutoCloseable {
   private static final int PRECISION = 8;
 
   private final Set<ClientSocket> sockets;
-  private final long tickNanos;
-  private volatile boolean closed;
+  private final Duration tick;
 
   ReadDeadlines(Set<ClientSocket> sockets, Duration shortestTimeout) {
     this.sockets = sockets;
@@ -27,25 +26,17 @@ final class ReadDeadlines implements AutoCloseable {
     } else if (tick.compareTo(TICK_MAX) > 0) {
       tick = TICK_MAX;
     }
-    this.tickNanos = tick.toNanos();
+    this.tick = tick;
   }
 
-  void start(String listener) {
-    Thread.ofVirtual().name("smtp-deadlines-" + listener).start(this::watch);
+  void start(String listener, PeriodicTasks tasks) {
+    tasks.every("smtp-deadlines-" + listener, tick, this::expire);
   }
 
-  private void watch() {
-    while (!closed) {
-      LockSupport.parkNanos(tickNanos);
-      long nowNanos = System.nanoTime();
-      for (ClientSocket socket : sockets) {
-        socket.smtpSession().channel().expire(nowNanos);
-      }
+  private void expire() {
+    long nowNanos = System.nanoTime();
+    for (ClientSocket socket : sockets) {
+      socket.smtpSession().channel().expire(nowNanos);
     }
-  }
-
-  @Override
-  public void close() {
-    closed = true;
   }
 }

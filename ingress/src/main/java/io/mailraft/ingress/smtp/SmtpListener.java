@@ -8,6 +8,7 @@ import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.access.ListenerSecurity;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.auth.ClientConnection;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -101,9 +102,10 @@ public final class SmtpListener implements AutoCloseable {
   /**
    * Binds the address. Clients can connect when the method returns. Called once.
    *
+   * @param tasks runs the check of timeouts; must not be stopped before this listener is closed
    * @throws IOException if the address cannot be bound
    */
-  public synchronized void start() throws IOException {
+  public synchronized void start(PeriodicTasks tasks) throws IOException {
     if (server.isPresent()) {
       throw new IllegalStateException("listener already started");
     }
@@ -143,7 +145,7 @@ public final class SmtpListener implements AutoCloseable {
     }
     server = Optional.of(starting);
     listening = Optional.of(socket);
-    deadlines.start(context.config().name());
+    deadlines.start(context.config().name(), tasks);
     LOG.info("SMTP listener started name={} address={}", context.config().name(), address());
     if (connectionsMax < context.config().maxConnections()) {
       // The default heap holds about 600 of the default 1,000 sessions with TLS.
@@ -246,7 +248,6 @@ public final class SmtpListener implements AutoCloseable {
    */
   @Override
   public synchronized void close() {
-    deadlines.close();
     if (server.isEmpty()) {
       return;
     }

@@ -3,6 +3,7 @@ package io.mailraft.ingress.smtp;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.policy.access.ListenerSecurity;
 import io.mailraft.policy.hook.MessageHook;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.FileWatcher;
@@ -28,7 +29,8 @@ final class AccessRun {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  final FileWatcher follower = new FileWatcher();
+  private final PeriodicTasks tasks = new PeriodicTasks();
+  final FileWatcher follower = new FileWatcher("files", tasks);
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private final Path directory;
   Optional<Authenticator> authenticator = Optional.empty();
@@ -38,7 +40,7 @@ final class AccessRun {
 
   AccessRun(Path directory) {
     this.directory = directory;
-    open.push(follower);
+    open.push(tasks);
   }
 
   static String base64(String text) {

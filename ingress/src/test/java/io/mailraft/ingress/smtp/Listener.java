@@ -1,6 +1,7 @@
 package io.mailraft.ingress.smtp;
 
 import io.mailraft.ingress.submission.ZoneChooser;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
 import java.io.IOException;
@@ -23,6 +24,7 @@ final class Listener implements AutoCloseable {
 
   final MemoryUploads uploads = new MemoryUploads();
   final RecordedEvents events = new RecordedEvents();
+  private final PeriodicTasks tasks = new PeriodicTasks();
   final SmtpListener door;
 
   /** For each message, whether its X-Sending-Zone was trusted. */
@@ -66,7 +68,7 @@ final class Listener implements AutoCloseable {
             settings.heap,
             settings.hooks,
             settings.connectionsThatFitHeap);
-    opened.start();
+    opened.start(tasks);
     return opened;
   }
 
@@ -123,5 +125,6 @@ final class Listener implements AutoCloseable {
       client.close();
     }
     door.close();
+    tasks.close();
   }
 }

@@ -4,6 +4,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.access.ListenerSecurity;
 import io.mailraft.policy.hook.HookChain;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -32,7 +33,7 @@ final class LoadTarget {
             HeapBudget.ofHeap(),
             () -> HookChain.NONE,
             Integer.MAX_VALUE)) {
-      door.start();
+      door.start(new PeriodicTasks());
       Thread.currentThread().join();
     }
   }

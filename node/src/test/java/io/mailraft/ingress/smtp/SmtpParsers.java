@@ -9,6 +9,7 @@ import io.mailraft.ingress.smtp.socket.ProxyHeader;
 import io.mailraft.ingress.smtp.socket.SmtpChannel;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.Authenticator;
@@ -29,9 +30,8 @@ import java.util.stream.Stream;
 
 /** Calls the parsers of this package for the list in {@code ForeignParsers}. */
 public final class SmtpParsers {
-
   private static final InetAddress CLIENT = InetAddress.getLoopbackAddress();
-  private static final FileWatcher WATCHER = new FileWatcher();
+  private static final FileWatcher WATCHER = new FileWatcher("files", new PeriodicTasks());
 
   private SmtpParsers() {}
 

@@ -13,6 +13,7 @@ import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.Authenticator;
@@ -57,9 +58,10 @@ class HttpAuthenticatorTest {
   private static final ListenerAuth REQUIRED = new ListenerAuth(true, true);
 
   @TempDir private Path directory;
-  private final FileWatcher fileWatcher = new FileWatcher();
+  private final PeriodicTasks tasks = new PeriodicTasks();
+  private final FileWatcher fileWatcher = new FileWatcher("files", tasks);
   private volatile Optional<String> unready = Optional.empty();
-  private final Deque<AutoCloseable> open = new ArrayDeque<>(List.of(fileWatcher));
+  private final Deque<AutoCloseable> open = new ArrayDeque<>(List.of(tasks));
 
   @AfterEach
   void close() throws Exception {

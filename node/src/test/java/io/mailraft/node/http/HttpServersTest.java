@@ -23,6 +23,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.http.connection.PipeliningLimit;
 import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.TlsIdentity;
@@ -116,10 +117,11 @@ class HttpServersTest {
     return open(ListenerSecurity.NONE, routes);
   }
 
-  private static ListenerSecurity tls(Path directory, FileWatcher watcher) throws Exception {
+  private static ListenerSecurity tls(Path directory, PeriodicTasks tasks) throws Exception {
     TlsIdentity identity =
         new TlsIdentity(
-            AccessFixtures.pem(AccessFixtures.certificate(directory.resolve("tls"))), watcher);
+            AccessFixtures.pem(AccessFixtures.certificate(directory.resolve("tls"))),
+            new FileWatcher("files", tasks));
     return new ListenerSecurity(Optional.empty(), Optional.of(identity), Optional.empty());
   }
 
@@ -392,10 +394,10 @@ class HttpServersTest {
   void i13_no_timer_keeps_a_connection_that_closed_before_its_handshake(@TempDir Path directory)
       throws Exception {
     CompletableFuture<SniHandler> handler = new CompletableFuture<>();
-    try (FileWatcher watcher = new FileWatcher();
+    try (PeriodicTasks tasks = new PeriodicTasks();
         HttpServers servers =
             open(
-                tls(directory, watcher),
+                tls(directory, tasks),
                 routes ->
                     routes.childChannelPipelineCustomizer(
                         pipeline -> handler.complete(pipeline.get(SniHandler.class))))) {
@@ -434,10 +436,10 @@ class HttpServersTest {
     client.wrap(ByteBuffer.allocate(0), hello);
     CompletableFuture<Void> sent = new CompletableFuture<>();
     List<Socket> sockets = new ArrayList<>();
-    try (FileWatcher watcher = new FileWatcher();
+    try (PeriodicTasks tasks = new PeriodicTasks();
         HttpServers servers =
             open(
-                tls(directory, watcher),
+                tls(directory, tasks),
                 routes ->
                     routes.childChannelPipelineCustomizer(
                         pipeline ->

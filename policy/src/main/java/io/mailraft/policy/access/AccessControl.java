@@ -4,6 +4,7 @@ import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.LastLogins;
@@ -21,7 +22,8 @@ import java.util.Optional;
 
 /** Authenticator, message hook and TLS certificates of a node. Its listeners share them. */
 public final class AccessControl implements AutoCloseable {
-  private final FileWatcher watcher = new FileWatcher();
+  private final FileWatcher watcher;
+  private final PeriodicTasks tasks;
   private final ClusterAccounts cluster;
   private final AccountStore accounts;
   private final LastLogins lastLogins;
@@ -44,17 +46,16 @@ public final class AccessControl implements AutoCloseable {
       KeyValueStore entries,
       PluginLogins plugins,
       StoredSecrets secrets,
+      PeriodicTasks tasks,
       InstantSource clock)
       throws IOException {
+    this.tasks = tasks;
+    this.watcher = new FileWatcher("access-files", tasks);
     this.cluster = new ClusterAccounts(entries);
 
-    try {
-      authenticator =
-          new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
-    } catch (IOException | RuntimeException e) {
-      watcher.close();
-      throw e;
-    }
+    this.authenticator =
+        new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
+
     this.accounts = new AccountStore(entries, cluster, authenticator::accounts, clock);
 
     this.lastLogins = new LastLogins(entries, cluster, clock);
@@ -65,7 +66,7 @@ public final class AccessControl implements AutoCloseable {
   /** Starts to use the accounts of the cluster. The queue must have been started. */
   public void start() {
     cluster.start();
-    lastLogins.start();
+    lastLogins.start(tasks);
   }
 
   /** Returns the sessions of the web console. */
@@ -127,9 +128,8 @@ public final class AccessControl implements AutoCloseable {
 
   @Override
   public void close() {
-    watcher.close();
     authenticator.close();
-    lastLogins.close();
+
     cluster.close();
     hook.ifPresent(MessageHook::close);
   }

@@ -5,6 +5,7 @@ import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.rewriting.SrsSettings;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.policy.srs.SrsAddress.Reversed;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
@@ -14,24 +15,19 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Envelope senders of forwarded mail, with the keys of the cluster. Thread-safe, and never blocks.
  */
-public final class SrsSenders implements AutoCloseable {
+public final class SrsSenders {
   private static final Logger LOG = LoggerFactory.getLogger(SrsSenders.class);
   private static final Duration KEY_CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final CurrentSettings document;
   private final SecretStore secrets;
   private final InstantSource clock;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("srs-keys").factory());
 
   /** Keys that are valid; the first one signs. Empty while one of them cannot be read. */
   private volatile List<byte[]> keys = List.of();
@@ -58,14 +54,9 @@ public final class SrsSenders implements AutoCloseable {
   }
 
   /** Starts to watch the keys. The node must have joined its cluster. */
-  public void start() {
+  public void start(PeriodicTasks tasks) {
     refresh();
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::refresh,
-            KEY_CHECK_INTERVAL.toMillis(),
-            KEY_CHECK_INTERVAL.toMillis(),
-            TimeUnit.MILLISECONDS);
+    tasks.every("srs-keys", KEY_CHECK_INTERVAL, KEY_CHECK_INTERVAL, this::refresh);
   }
 
   private void refresh() {
@@ -244,10 +235,5 @@ public final class SrsSenders implements AutoCloseable {
   /** Returns whether a domain is the one of the scheme. */
   public boolean isSrsDomain(String domain) {
     return settings().filter(srs -> srs.domain().equals(domain)).isPresent();
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

@@ -9,6 +9,7 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -19,9 +20,6 @@ import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,14 +31,14 @@ import org.slf4j.LoggerFactory;
  * <p>Entries for bounces are written in the background after the outcome. If this node fails in
  * between, the entry is missing, and the next bounce of the address adds it.
  */
-public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
+public final class AutomaticSuppression implements OutcomeSink {
   private static final Logger LOG = LoggerFactory.getLogger(AutomaticSuppression.class);
   private static final int WAITING_MAX = 10_000;
   private static final int BATCH = 1_000;
-  private static final long INTERVAL_MILLIS = 1_000;
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /** Ended entries have no effect, so a page of them is removed only now and then. */
-  private static final int CLEANUP_ROUNDS = 10;
+  private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
 
   private final SuppressionList list;
   private final OutcomeSink outcomes;
@@ -48,14 +46,9 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
   private final KeyValueStore entries;
   private final InstantSource clock;
   private final BlockingQueue<Suppression> waiting = new ArrayBlockingQueue<>(WAITING_MAX);
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("automatic-suppression").factory());
 
   /** Position up to which ended entries were removed in this round. */
   private String checkedTo = "";
-
-  private long rounds;
 
   /**
    * @param outcomes receives all outcomes
@@ -74,11 +67,10 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
     this.clock = clock;
   }
 
-  /** Starts the background task. The node must have joined its cluster. */
-  public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::run, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  /** Starts the background tasks. The node must have joined its cluster. */
+  public void start(PeriodicTasks tasks) {
+    tasks.every("automatic-suppression", INTERVAL, INTERVAL, this::addWaiting);
+    tasks.every("suppression-cleanup", CLEANUP_INTERVAL, CLEANUP_INTERVAL, this::removeEnded);
   }
 
   @Override
@@ -181,7 +173,7 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
     }
   }
 
-  private void run() {
+  private void addWaiting() throws QueueException {
     List<Suppression> batch = new ArrayList<>();
     try {
       do {
@@ -189,21 +181,16 @@ public final class AutomaticSuppression implements OutcomeSink, AutoCloseable {
         waiting.drainTo(batch, BATCH);
         add(batch);
       } while (batch.size() == BATCH);
-      rounds++;
-      if (rounds % CLEANUP_ROUNDS == 0 && entries.leading()) {
-        checkedTo = list.removeEnded(checkedTo, BATCH);
-      }
     } catch (QueueException e) {
       // The next bounce of an address that is lost here adds it again.
       batch.forEach(waiting::offer);
-      LOG.debug("suppression list not changed, retrying", e);
-    } catch (RuntimeException e) {
-      LOG.warn("changing the suppression list failed, retrying", e);
+      throw e;
     }
   }
 
-  @Override
-  public void close() {
-    thread.shutdownNow();
+  private void removeEnded() throws QueueException {
+    if (entries.leading()) {
+      checkedTo = list.removeEnded(checkedTo, BATCH);
+    }
   }
 }

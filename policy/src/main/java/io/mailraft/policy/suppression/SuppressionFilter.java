@@ -13,9 +13,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -30,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * them, the claim returns to the queue, and the next claim ends the delivery. An attempt in
  * progress is completed.
  */
-public final class SuppressionFilter implements KeyValueTable.Listener, AutoCloseable {
+public final class SuppressionFilter implements KeyValueTable.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(SuppressionFilter.class);
 
   /** Time in which changes are collected, because each check visits all waiting claims. */
@@ -39,13 +38,13 @@ public final class SuppressionFilter implements KeyValueTable.Listener, AutoClos
   /** Limit of collected changes. After more changes, all waiting claims return to the queue. */
   private static final int CHANGES_MAX = 50_000;
 
+  private static final Executor THREADS =
+      task -> Thread.ofVirtual().name("suppression-changes").start(task);
+
   private final SuppressionList list;
   private final OutcomeSink outcomes;
   private final Consumer<Predicate<Claim>> returnWaiting;
   private final Counter suppressed;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("suppression-changes").factory());
 
   /** Keys of changed entries. Guards itself and {@code all}. */
   private final Set<String> changed = new HashSet<>();
@@ -120,11 +119,8 @@ public final class SuppressionFilter implements KeyValueTable.Listener, AutoClos
         return;
       }
     }
-    try {
-      var _ = thread.schedule(this::check, CHECK_DELAY_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.trace("stopping", e);
-    }
+    CompletableFuture.delayedExecutor(CHECK_DELAY_MILLIS, TimeUnit.MILLISECONDS, THREADS)
+        .execute(this::check);
   }
 
   private void check() {
@@ -140,10 +136,5 @@ public final class SuppressionFilter implements KeyValueTable.Listener, AutoClos
     } catch (RuntimeException e) {
       LOG.error("returning the claims of suppressed recipients failed", e);
     }
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

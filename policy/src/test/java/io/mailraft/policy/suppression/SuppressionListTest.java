@@ -11,6 +11,7 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
@@ -177,23 +178,22 @@ class SuppressionListTest {
     add(entry("stop@filter.example").toBuilder().setReason("complaint").build());
     List<Outcome> outcomes = new ArrayList<>();
     BlockingQueue<Predicate<Claim>> returned = new LinkedBlockingQueue<>();
-    try (SuppressionFilter filter =
-        new SuppressionFilter(list, outcomes::add, returned::add, new SimpleMeterRegistry())) {
-      Claim allowed = claim("go@filter.example");
-      assertThat(filter.filter(List.of(claim("stop@filter.example"), allowed)))
-          .containsExactly(allowed);
-      assertThat(outcomes).hasSize(1);
-      assertThat(outcomes.getFirst()).isInstanceOf(Outcome.Bounced.class);
-      assertThat(outcomes.getFirst().reply())
-          .startsWith("550 5.7.1 ")
-          .contains("complaint", "mailraft suppression remove stop@filter.example");
+    SuppressionFilter filter =
+        new SuppressionFilter(list, outcomes::add, returned::add, new SimpleMeterRegistry());
+    Claim allowed = claim("go@filter.example");
+    assertThat(filter.filter(List.of(claim("stop@filter.example"), allowed)))
+        .containsExactly(allowed);
+    assertThat(outcomes).hasSize(1);
+    assertThat(outcomes.getFirst()).isInstanceOf(Outcome.Bounced.class);
+    assertThat(outcomes.getFirst().reply())
+        .startsWith("550 5.7.1 ")
+        .contains("complaint", "mailraft suppression remove stop@filter.example");
 
-      queue.entries().onChange(SuppressionList.NAMESPACE, filter);
-      add(entry("filter.example"));
-      Await.until(Duration.ofSeconds(10), "the change", () -> !returned.isEmpty());
-      Predicate<Claim> concerned = returned.take();
-      assertThat(concerned).accepts(allowed).rejects(claim("go@other.example"));
-    }
+    queue.entries().onChange(SuppressionList.NAMESPACE, filter);
+    add(entry("filter.example"));
+    Await.until(Duration.ofSeconds(10), "the change", () -> !returned.isEmpty());
+    Predicate<Claim> concerned = returned.take();
+    assertThat(concerned).accepts(allowed).rejects(claim("go@other.example"));
   }
 
   private static Outcome bounce(String recipient, ReplyCategory category, String host) {
@@ -211,10 +211,11 @@ class SuppressionListTest {
   void unknown_recipients_are_added_only_if_configured() throws Exception {
     AtomicReference<SuppressionSettings> settings = new AtomicReference<>(SuppressionSettings.NONE);
     List<Outcome> outcomes = new ArrayList<>();
-    try (AutomaticSuppression automatic =
+    AutomaticSuppression automatic =
         new AutomaticSuppression(
-            list, outcomes::add, settings::get, queue.entries(), InstantSource.system())) {
-      automatic.start();
+            list, outcomes::add, settings::get, queue.entries(), InstantSource.system());
+    try (PeriodicTasks tasks = new PeriodicTasks()) {
+      automatic.start(tasks);
       automatic.report(bounce("off@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
       settings.set(
           new SuppressionSettings(Optional.of(Duration.ofDays(90)), Optional.empty(), 100, 100));
@@ -262,15 +263,14 @@ class SuppressionListTest {
     assertThat(changed.problems()).containsOnlyKeys(3);
     assertThat(changed.problems().get(3)).contains("limit of 3", "maxEntriesPerAccount");
     assertThat(limited.add(of("empty", "d")).count()).isOne();
-    try (AutomaticSuppression automatic =
+    AutomaticSuppression automatic =
         new AutomaticSuppression(
             limited,
             _ -> {},
             () -> SuppressionSettings.NONE,
             queue.entries(),
-            InstantSource.system())) {
-      automatic.add(of("full", "d"));
-    }
+            InstantSource.system());
+    automatic.add(of("full", "d"));
     assertThat(list.find("full", "d@limit.example")).isEmpty();
 
     Suppression ended = of("full", "a").getFirst().toBuilder().setUntilMillis(1).build();

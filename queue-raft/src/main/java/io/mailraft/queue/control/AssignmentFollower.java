@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
@@ -34,8 +35,8 @@ public final class AssignmentFollower implements AutoCloseable {
   private final ControlStateMachine stateMachine;
   private final ShareHandover handover;
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("assignments").factory());
+  private final ExecutorService thread =
+      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("assignments").factory());
   private Optional<ClusterDocumentSettings> settings = Optional.empty();
   private ClusterDocumentYaml.Understood parsed =
       new ClusterDocumentYaml.Understood(ClusterDocumentSettings.NONE, "", Set.of());
@@ -223,15 +224,8 @@ public final class AssignmentFollower implements AutoCloseable {
       onApplied.accept(reportedIndex);
       return;
     }
-    try {
-      var _ =
-          thread.schedule(
-              () -> run(() -> reportApplied(listener, onApplied)),
-              POLL_MILLIS,
-              TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.trace("stopping", e);
-    }
+    CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, this::run)
+        .execute(() -> reportApplied(listener, onApplied));
   }
 
   @Override

@@ -3,16 +3,13 @@ package io.mailraft.queue.control;
 import io.mailraft.api.log.ExpireLease;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.raft.LoggedTask;
 import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * and only durations are compared. The safety margin of the node covers the difference in clock
  * speed.
  */
-public final class LeaseExpirer implements RaftGroupHandle.Listener, AutoCloseable {
+public final class LeaseExpirer implements RaftGroupHandle.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseExpirer.class);
 
   private final RaftGroupHandle group;
@@ -43,9 +40,6 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener, AutoCloseab
   private final Duration leaseDuration;
   private final LongSupplier nanoClock;
   private final Map<LeaseRef, Long> deadlines = new HashMap<>();
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("lease-expirer").factory());
   private boolean leading;
 
   /**
@@ -63,15 +57,15 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener, AutoCloseab
     this.nanoClock = nanoClock;
   }
 
-  /** Starts the timer and registers the listeners. Call before the group starts. */
-  public void start() {
+  /** Starts the periodic task and registers the listeners. Call before the group starts. */
+  public void start(PeriodicTasks tasks) {
     stateMachine.onRenewal(renewal -> renewed(renewal.lease()));
     group.onLeadership(this);
-    long intervalMillis = Math.max(10, leaseDuration.toMillis() / 20);
-    // Without this task, the lease of a failed node would never expire.
-    LoggedTask task = new LoggedTask("lease expiry", this::expireLeases);
-    var _ =
-        timer.scheduleWithFixedDelay(task, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
+    Duration interval = Duration.ofMillis(Math.max(10, leaseDuration.toMillis() / 20));
+    // A platform thread, because leases must also expire while virtual threads are stalled.
+    tasks
+        .group(Thread.ofPlatform().daemon().name("lease-expirer"))
+        .every("lease-expiry", interval, interval, this::expireLeases);
   }
 
   @Override
@@ -164,10 +158,5 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener, AutoCloseab
 
   private static LeaseRef ref(NodeRecord node) {
     return LeaseRef.newBuilder().setNode(node.number()).setEpoch(node.epoch()).build();
-  }
-
-  @Override
-  public void close() {
-    timer.shutdownNow();
   }
 }

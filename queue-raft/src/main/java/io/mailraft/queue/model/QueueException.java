@@ -1,11 +1,12 @@
 package io.mailraft.queue.model;
 
 import io.mailraft.queue.grants.OverQuotaException;
+import io.mailraft.queue.task.TemporaryFailure;
 import java.time.Duration;
 import java.util.Optional;
 
 /** Failure of a queue operation, with a reply for the SMTP or HTTP client. */
-public final class QueueException extends Exception {
+public final class QueueException extends Exception implements TemporaryFailure {
   private static final long serialVersionUID = 1L;
 
   /** Reason of the failure, with its SMTP reply code and enhanced status code (RFC 3463). */

@@ -164,8 +164,8 @@ public final class ClusterMembers {
         });
   }
 
-  /** Changes the groups that this node leads. Called periodically. Does not block. */
-  public void review() {
+  /** Changes the groups that this node leads. Called periodically. */
+  public void review() throws InterruptedException {
     task.review();
   }
 

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +47,6 @@ public final class DocumentConfirmation {
   private final KeyValueStore entries;
   private final ClusterDocuments documents;
   private final InstantSource clock;
-  private final AtomicBoolean busy = new AtomicBoolean();
 
   /**
    * @param clock clock of the control group
@@ -133,39 +131,25 @@ public final class DocumentConfirmation {
     return entries.write(List.of(change));
   }
 
-  /** Rolls back if this node leads the control group and the deadline has passed. Never blocks. */
-  public void review() {
-    if (entries.leading() && entry().isPresent() && busy.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("document-confirmation").start(this::rollBackIfDue);
+  /** Rolls back if this node leads the control group and the deadline has passed. */
+  public void review() throws QueueException {
+    Optional<Entry> found = entries.leading() ? entry() : Optional.empty();
+    if (found.isEmpty()) {
+      return;
     }
-  }
-
-  private void rollBackIfDue() {
-    try {
-      Optional<Entry> found = entry();
-      if (found.isEmpty()) {
-        return;
-      }
-      StoredConfirmation stored = found.get().stored();
-      if (!stored.getRollingBack() && clock.millis() < found.get().untilMillis()) {
-        return;
-      }
-      long revision = found.get().row().revision();
-      ClusterDocument present = documents.present();
-      Optional<ClusterDocument> previous = documents.version(stored.getPrevious());
-      if (!found.get().concerns(present) || previous.isEmpty()) {
-        // The document was not applied, or another one has replaced it since.
-        var _ = write(NAMESPACE.delete(KEY, revision));
-      } else if (stored.getRollingBack()
-          || write(NAMESPACE.put(KEY, stored.toBuilder().setRollingBack(true).build(), revision))) {
-        rollBack(present, previous.get(), Duration.ofMillis(stored.getWithinMillis()));
-      }
-    } catch (QueueException e) {
-      LOG.warn("rollback of the cluster document failed, retrying: {}", e.getMessage());
-    } catch (RuntimeException e) {
-      LOG.error("rollback of the cluster document failed, retrying", e);
-    } finally {
-      busy.set(false);
+    StoredConfirmation stored = found.get().stored();
+    if (!stored.getRollingBack() && clock.millis() < found.get().untilMillis()) {
+      return;
+    }
+    long revision = found.get().row().revision();
+    ClusterDocument present = documents.present();
+    Optional<ClusterDocument> previous = documents.version(stored.getPrevious());
+    if (!found.get().concerns(present) || previous.isEmpty()) {
+      // The document was not applied, or another one has replaced it since.
+      var _ = write(NAMESPACE.delete(KEY, revision));
+    } else if (stored.getRollingBack()
+        || write(NAMESPACE.put(KEY, stored.toBuilder().setRollingBack(true).build(), revision))) {
+      rollBack(present, previous.get(), Duration.ofMillis(stored.getWithinMillis()));
     }
   }
 

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +58,7 @@ public final class Suspensions {
   private final ControlStateMachine stateMachine;
   private final KeyValueStore entries;
   private final InstantSource clock;
-  private final AtomicBoolean tidying = new AtomicBoolean();
+
   private volatile Consumer<SuspensionTarget> timeOver = _ -> {};
 
   public Suspensions(ControlStateMachine stateMachine, KeyValueStore entries, InstantSource clock) {
@@ -220,28 +219,17 @@ public final class Suspensions {
   }
 
   /**
-   * Starts {@link #tidy} if this node leads the control group and there is something to do. Called
-   * periodically; does not block.
+   * Runs {@link #tidy} if this node leads the control group and there is something to do. Called
+   * periodically.
    */
-  public void tidyIfLeading() {
+  public void tidyIfLeading() throws QueueException {
     long now = clock.millis();
     ClusterState state = stateMachine.current();
     boolean due =
         state.targets().all().entrySet().stream()
             .anyMatch(entry -> next(entry, state.targets(), now).isPresent());
-    if (due && entries.leading() && tidying.compareAndSet(false, true)) {
-      Thread.ofVirtual()
-          .name("suspensions")
-          .start(
-              () -> {
-                try {
-                  tidy();
-                } catch (QueueException | RuntimeException e) {
-                  LOG.warn("cannot end suspensions, retrying: {}", e.getMessage());
-                } finally {
-                  tidying.set(false);
-                }
-              });
+    if (due && entries.leading()) {
+      tidy();
     }
   }
 

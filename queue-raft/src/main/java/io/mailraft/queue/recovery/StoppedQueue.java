@@ -10,6 +10,7 @@ import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.row.DeliveryCounts;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +77,11 @@ public final class StoppedQueue {
     long end = System.nanoTime() + TIMEOUT.toNanos();
     try (RaftHost host =
         new RaftHost(
-            NodeReplicas.hostSettings(settings, members, clock), members, groups, port -> port)) {
+            NodeReplicas.hostSettings(settings, members, clock),
+            members,
+            groups,
+            port -> port,
+            new PeriodicTasks())) {
       shards.forEach(shard -> shard.bind(host.group("shard-" + shard.number())));
       host.start();
       for (GroupSpec group : groups) {

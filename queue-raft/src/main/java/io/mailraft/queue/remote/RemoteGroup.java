@@ -20,6 +20,7 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import io.mailraft.queue.store.Store;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +33,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -55,7 +55,7 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   private final ReplicaClient replicas;
   private final LeadershipNotifier leadership;
   private final Semaphore awaited = new Semaphore(0);
-  private final Thread statusThread;
+  private final PeriodicTasks statusTask;
   private final Thread entryThread;
 
   /** Status of a replica; empty until one has answered, and if none answers any more. */
@@ -64,7 +64,6 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   /** Number of this node in the cluster; empty until it is known. */
   private volatile OptionalInt self = OptionalInt.empty();
 
-  private volatile boolean unused;
   private volatile boolean closed;
 
   /**
@@ -81,7 +80,8 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
       Supplier<List<String>> replicas,
       Function<String, ? extends ReplicaService> peers,
       RecordFilter filter,
-      TrafficHistory traffic) {
+      TrafficHistory traffic,
+      PeriodicTasks tasks) {
     this.shard = group - 1;
     this.traffic = traffic;
     this.name = name;
@@ -89,19 +89,13 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
     this.replicas = new ReplicaClient(group, name, replicas, peers);
     this.leadership =
         new LeadershipNotifier(name, () -> new LeadershipNotifier.State(false, term(), leader()));
-    this.statusThread =
-        Thread.ofVirtual()
-            .name("status-" + name)
-            .unstarted(() -> repeat(this::followStatus, () -> closed || unused));
-    this.entryThread =
-        Thread.ofVirtual()
-            .name("entries-" + name)
-            .unstarted(() -> repeat(this::followEntries, () -> closed));
+    this.statusTask = tasks.group();
+    this.entryThread = Thread.ofVirtual().name("entries-" + name).unstarted(this::followEntries);
   }
 
   /** Starts to follow the replicas. */
   public void start() {
-    statusThread.start();
+    statusTask.every(name + "-status", STATUS_INTERVAL, this::followStatus);
     entryThread.start();
   }
 
@@ -110,7 +104,7 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
    * that were requested before still work.
    */
   void retire() {
-    unused = true;
+    statusTask.stop();
   }
 
   private void followStatus() throws InterruptedException {
@@ -125,11 +119,10 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
       status = Optional.empty();
     }
     leadership.changed();
-    TimeUnit.MILLISECONDS.sleep(STATUS_INTERVAL.toMillis()); // Limits the rate.
   }
 
   /** Completes the futures of {@link #awaitApplied}. */
-  private void followEntries() throws InterruptedException {
+  private void awaitEntry() throws InterruptedException {
     if (replicas.seen().waiting() == 0) {
       awaited.acquire();
       awaited.drainPermits();
@@ -138,15 +131,11 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
     }
   }
 
-  private interface Step {
-    void run() throws InterruptedException;
-  }
-
-  private void repeat(Step step, BooleanSupplier isOver) {
+  private void followEntries() {
     try {
-      while (!isOver.getAsBoolean()) {
+      while (!closed) {
         try {
-          step.run();
+          awaitEntry();
         } catch (ReplicaUnavailableException e) {
           LOG.debug("no replica answers, retrying group={}", name, e);
         } catch (RuntimeException e) {
@@ -307,7 +296,7 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   @Override
   public void close() {
     closed = true;
-    statusThread.interrupt();
+    statusTask.stop();
     entryThread.interrupt();
     replicas.seen().end(new NotLeaderException(name, Optional.empty()));
     leadership.close();

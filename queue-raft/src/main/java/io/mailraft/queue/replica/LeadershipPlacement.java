@@ -3,7 +3,6 @@ package io.mailraft.queue.replica;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.queue.raft.LoggedTask;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.host.RaftHost;
 import java.time.Duration;
@@ -134,10 +133,7 @@ final class LeadershipPlacement {
             "disk of this node slower than those of the other nodes, leadership is transferred");
       }
       // A platform thread, because virtual threads do not run on a stalled node.
-      Thread.ofPlatform()
-          .daemon()
-          .name("leadership")
-          .start(new LoggedTask("leadership transfer", () -> transfer(transfers)));
+      Thread.ofPlatform().daemon().name("leadership").start(() -> transfer(transfers));
     }
   }
 

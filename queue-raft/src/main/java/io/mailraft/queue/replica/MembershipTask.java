@@ -10,7 +10,6 @@ import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.GroupMembers;
-import io.mailraft.queue.raft.LoggedTask;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
@@ -27,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +57,6 @@ public final class MembershipTask {
   private final NodeReplicas replicas;
   private final ControlStateMachine control;
   private final MemberStore members;
-  private final AtomicBoolean running = new AtomicBoolean();
 
   /** What the change of a node waits for, by the name of the node. */
   private volatile Map<String, String> obstacles = Map.of();
@@ -70,26 +67,16 @@ public final class MembershipTask {
     this.members = members;
   }
 
-  /** Called once per {@link #INTERVAL}. Does not block. */
-  public void review() {
+  /** Called once per {@link #INTERVAL}. Blocks during a change. */
+  public void review() throws InterruptedException {
     MemberList list = control.current().members();
     if (list.version() == 0 || !list.isChanging()) {
       return;
     }
-    if (running.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("membership").start(new LoggedTask("membership change", this::run));
-    }
-  }
-
-  private void run() {
     try {
       step();
     } catch (QueueException | IOException e) {
       LOG.info("membership change failed, retrying reason=\"{}\"", e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      running.set(false);
     }
   }
 

@@ -28,7 +28,6 @@ import io.mailraft.queue.peer.ReplicaChecksums;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.DecisionBatcher;
 import io.mailraft.queue.raft.GroupSpec;
-import io.mailraft.queue.raft.LoggedTask;
 import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.RaftHostSettings;
@@ -41,6 +40,7 @@ import io.mailraft.queue.raft.member.StorageReplacement;
 import io.mailraft.queue.remote.RemoteGroup;
 import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,9 +57,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -103,8 +102,6 @@ public final class NodeReplicas implements AutoCloseable {
   /** Groups of which this node has a replica. Guards the listeners, too. */
   private final List<String> localGroups = new ArrayList<>();
 
-  private final AtomicBoolean openingShards = new AtomicBoolean();
-
   /** Number of shards of the cluster, as stored in the file of the members. */
   private volatile int storedShards;
 
@@ -112,7 +109,8 @@ public final class NodeReplicas implements AutoCloseable {
   private final Map<String, PeerClient> peerClients = new ConcurrentHashMap<>();
   private final CurrentMembers members;
   private final Map<Integer, Long> leaderlessSinceNanos = new HashMap<>();
-  private final ScheduledThreadPoolExecutor timer;
+  private final QueueTimer timer = new QueueTimer();
+  private final PeriodicTasks tasks;
   private final RaftHost host;
   private final LocalPeer own;
   private Optional<PeerServer> peerServer = Optional.empty();
@@ -142,6 +140,7 @@ public final class NodeReplicas implements AutoCloseable {
       ControlStateMachine control,
       AssignmentFollower assignments,
       TrafficHistory traffic,
+      PeriodicTasks parentTasks,
       Consumer<Throwable> broken)
       throws IOException {
     ClusterConfig cluster = settings.cluster();
@@ -149,10 +148,7 @@ public final class NodeReplicas implements AutoCloseable {
     this.control = control;
     this.traffic = traffic;
     CurrentSettings document = assignments::settings;
-    timer =
-        new ScheduledThreadPoolExecutor(
-            1, Thread.ofPlatform().daemon().name("queue-timer").factory());
-    timer.setRemoveOnCancelPolicy(true);
+    this.tasks = parentTasks.group();
     factory =
         new ShardFactory(
             settings,
@@ -168,7 +164,8 @@ public final class NodeReplicas implements AutoCloseable {
                             WebhookPositions.unread(
                                 groups.getFirst().view(), webhooks, shard, shards.size())),
             traffic,
-            shards::size);
+            shards::size,
+            parentTasks);
     members = members(settings);
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
     shardsForMail.addAll(shards);
@@ -181,7 +178,8 @@ public final class NodeReplicas implements AutoCloseable {
             // Otherwise gRPC closes streams of peers that send keep-alive pings every few seconds.
             port ->
                 port.addService(service())
-                    .permitKeepAliveTime(PeerClient.KEEP_ALIVE.toSeconds() / 2, TimeUnit.SECONDS));
+                    .permitKeepAliveTime(PeerClient.KEEP_ALIVE.toSeconds() / 2, TimeUnit.SECONDS),
+            parentTasks);
     host.onBroken(broken);
     host.beforeOpen(this::followRemoteShards);
     groups.add(host.group(specs.getFirst().name()));
@@ -255,7 +253,8 @@ public final class NodeReplicas implements AutoCloseable {
             () -> otherReplicas(name),
             this::peerService,
             this::supported,
-            traffic);
+            traffic,
+            tasks);
     ShardGroup group = new ShardGroup(self, host.group(name), remote);
     placedGroups.add(group);
     shard.bind(group, remote);
@@ -331,20 +330,22 @@ public final class NodeReplicas implements AutoCloseable {
   public void followShards(Consumer<Shard> added) {
     // The listener is called after the list is on disk. So the next start also opens the shards.
     members.onChange(list -> storedShards = list.shards());
-    every(SHARDS_INTERVAL, () -> reviewShards(added));
+    tasks.every("shard-readiness", SHARDS_INTERVAL, this::useReadyShards);
+    tasks.every("shard-opening", SHARDS_INTERVAL, () -> openShardsIfDue(added));
   }
 
-  private void reviewShards(Consumer<Shard> added) {
+  private void useReadyShards() {
     while (shardsForMail.size() < shards.size() && isReady(shardsForMail.size())) {
       Shard shard = shards.get(shardsForMail.size());
       shardsForMail.add(shard);
       LOG.info("added shard gets new mail shard={}", shard.number());
     }
+  }
+
+  private void openShardsIfDue(Consumer<Shard> added) {
     boolean isDue = shards.size() < storedShards || placedGroups.stream().anyMatch(this::isCopying);
-    if (isDue && host.isOpen() && openingShards.compareAndSet(false, true)) {
-      Thread.ofVirtual()
-          .name("shards")
-          .start(new LoggedTask("opening of shards", () -> openShards(added)));
+    if (isDue && host.isOpen()) {
+      openShards(added);
     }
   }
 
@@ -387,7 +388,6 @@ public final class NodeReplicas implements AutoCloseable {
       }
     } finally {
       opening.unlock();
-      openingShards.set(false);
     }
   }
 
@@ -523,26 +523,24 @@ public final class NodeReplicas implements AutoCloseable {
    */
   public void start(NodeRequests requests) throws IOException {
     own.serve(requests);
-    leases.start();
+    leases.start(tasks);
     upgrade.start();
-    every(Duration.ofMillis(500), this::watchLeaders);
-    every(Duration.ofSeconds(1), upgrade::raise);
-    every(LeadershipPlacement.INTERVAL, placement::review);
+    // A platform thread, because a node whose virtual threads are stalled must transfer its
+    // leadership and renew its lease. These tasks must not block.
+    PeriodicTasks upkeep = tasks.group(Thread.ofPlatform().daemon().name("queue-upkeep"));
+    upkeep.every("leader-watch", Duration.ofMillis(500), this::watchLeaders);
+    upkeep.every("format-upgrade", Duration.ofSeconds(1), upgrade::raise);
+    upkeep.every("leadership-placement", LeadershipPlacement.INTERVAL, placement::review);
     control.onChange(state -> members.update(state.members()));
-    every(Duration.ofSeconds(1), this::connectPeers);
-    every(Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
+    upkeep.every("peer-connections", Duration.ofSeconds(1), this::connectPeers);
+    upkeep.every(
+        "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
     host.start();
   }
 
   private void connectPeers() {
     updatePeerClients();
     peerClients.values().forEach(PeerClient::connect);
-  }
-
-  /** Runs an action periodically on the timer thread of the queue. The action must not block. */
-  public void every(Duration period, Runnable action) {
-    LoggedTask guarded = new LoggedTask("queue timer", action);
-    var _ = timer.scheduleWithFixedDelay(guarded, 0, period.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private synchronized void watchLeaders() {
@@ -667,7 +665,7 @@ public final class NodeReplicas implements AutoCloseable {
     return lags;
   }
 
-  public ScheduledThreadPoolExecutor timer() {
+  public ScheduledExecutorService timer() {
     return timer;
   }
 
@@ -749,11 +747,11 @@ public final class NodeReplicas implements AutoCloseable {
 
   @Override
   public void close() {
-    stopFollowing();
+    stopFollowing(); // First, because an interrupt would break a shard that is being opened.
     clients.forEach(LeaderClient::close);
     shards.forEach(Shard::close);
     placedGroups.forEach(ShardGroup::close);
-    leases.close();
+    tasks.close();
     peerClients.values().forEach(PeerClient::close);
     host.close();
     checksums.forEach(ReplicaChecksums::close);

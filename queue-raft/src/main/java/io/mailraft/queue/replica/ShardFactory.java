@@ -8,6 +8,7 @@ import io.mailraft.queue.shard.ExpirySettings;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardSettings;
 import io.mailraft.queue.shard.UnreadEvents;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.time.InstantSource;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.stream.IntStream;
  * @param unread returns the events of a shard that webhooks still need
  * @param traffic counts the results of deliveries
  * @param number returns the number of shards, which share the space for timelines and lanes
+ * @param tasks runs the tasks of the leaders
  */
 public record ShardFactory(
     QueueSettings settings,
@@ -31,7 +33,8 @@ public record ShardFactory(
     CurrentSettings document,
     IntFunction<Optional<UnreadEvents>> unread,
     TrafficHistory traffic,
-    IntSupplier number) {
+    IntSupplier number,
+    PeriodicTasks tasks) {
   private static final String GROUP = "shard-";
 
   /** Creates a factory for replicas that do not deliver mail. */
@@ -44,7 +47,8 @@ public record ShardFactory(
         Optional::empty,
         shard -> Optional.empty(),
         new TrafficHistory(),
-        () -> 1);
+        () -> 1,
+        new PeriodicTasks());
   }
 
   public Shard create(int shard) {
@@ -61,7 +65,8 @@ public record ShardFactory(
             () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt()),
         clock,
         control,
-        traffic);
+        traffic,
+        tasks);
   }
 
   /** Returns the specification of the control group. */

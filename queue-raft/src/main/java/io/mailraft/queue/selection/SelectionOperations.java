@@ -66,7 +66,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   private final BatchPace pace = new BatchPace();
   private final Set<String> tasks = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean changed = new AtomicBoolean(true);
-  private final AtomicBoolean reviewing = new AtomicBoolean();
+
   private volatile long reviewedNanos = System.nanoTime();
   private volatile boolean closed;
 
@@ -307,7 +307,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
    * Starts the tasks of operations that need one, if this node leads the control group. Called
    * periodically; does not block.
    */
-  public void reviewIfLeading() {
+  public void reviewIfLeading() throws QueueException {
     boolean due =
         changed.getAndSet(false) || System.nanoTime() - reviewedNanos > REVIEW_INTERVAL.toNanos();
     if (!due) {
@@ -317,25 +317,8 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
       changed.set(true); // For the time when this node leads.
       return;
     }
-    if (!reviewing.compareAndSet(false, true)) {
-      changed.set(true);
-      return;
-    }
     reviewedNanos = System.nanoTime();
-    Thread.ofVirtual()
-        .name("queue-operations")
-        .start(
-            () -> {
-              try {
-                review();
-              } catch (QueueException | RuntimeException e) {
-                if (!closed) {
-                  LOG.warn("cannot review operations on selections, retrying: {}", e.getMessage());
-                }
-              } finally {
-                reviewing.set(false);
-              }
-            });
+    review();
   }
 
   private void review() throws QueueException {

@@ -31,6 +31,7 @@ import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.queue.store.Table;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -98,6 +99,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
   private final LaneMemory laneMemory;
   private final ShardSettings settings;
   private final InstantSource clock;
+  private final PeriodicTasks tasks;
   private final ControlStateMachine control;
   private Optional<RaftGroupHandle> group = Optional.empty();
 
@@ -118,7 +120,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
       ShardSettings settings,
       InstantSource clock,
       ControlStateMachine control) {
-    this(number, self, settings, clock, control, new TrafficHistory());
+    this(number, self, settings, clock, control, new TrafficHistory(), new PeriodicTasks());
   }
 
   /**
@@ -126,6 +128,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    * @param self id of this node
    * @param clock determines which deliveries are due
    * @param traffic counts the results of deliveries
+   * @param tasks runs the tasks of the leader
    */
   public Shard(
       int number,
@@ -133,7 +136,9 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
       ShardSettings settings,
       InstantSource clock,
       ControlStateMachine control,
-      TrafficHistory traffic) {
+      TrafficHistory traffic,
+      PeriodicTasks tasks) {
+    this.tasks = tasks;
     this.number = number;
     this.self = self;
     this.stateMachine = new ShardStateMachine(number, traffic);
@@ -209,7 +214,8 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
             clock,
             selfNumber,
             control::appliedIndex,
-            control::current);
+            control::current,
+            tasks);
     try {
       next.start();
       leader = Optional.of(next);

@@ -27,6 +27,7 @@ import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -73,7 +74,8 @@ final class ShardLeader implements AutoCloseable {
   private final LongSupplier controlIndex;
   private final Supplier<ClusterState> control;
   private final Semaphore leaseChanges = new Semaphore(0);
-  private final List<Thread> threads = new ArrayList<>();
+  private final Thread schedulerThread;
+  private final PeriodicTasks tasks;
   private volatile boolean open = true;
   private final Duration cleanupInterval;
   private long nextLanesWarning = System.nanoTime();
@@ -86,7 +88,14 @@ final class ShardLeader implements AutoCloseable {
       InstantSource clock,
       int self,
       LongSupplier controlIndex,
-      Supplier<ClusterState> control) {
+      Supplier<ClusterState> control,
+      PeriodicTasks parentTasks) {
+    this.tasks = parentTasks.group();
+    this.schedulerThread =
+        Thread.ofPlatform()
+            .daemon()
+            .name(group.name() + "-scheduler")
+            .unstarted(this::scheduleClaims);
     this.group = group;
     this.stateMachine = stateMachine;
     this.settings = settings;
@@ -129,46 +138,17 @@ final class ShardLeader implements AutoCloseable {
   void start() {
     stateMachine.attach(scheduler, () -> scheduler.start(stateMachine));
     group.setEntryContributor(this::addClaims);
-    threads.add(
-        Thread.ofPlatform().daemon().name(group.name() + "-claims").start(this::scheduleClaims));
-    threads.add(
-        Thread.ofVirtual()
-            .name(group.name() + "-due")
-            .start(
-                () ->
-                    repeat(
-                        INTERVAL,
-                        () -> scheduler.followSuspensions(this::queuedLanes),
-                        scheduler::wakeForWork,
-                        this::releaseDue,
-                        this::reroute)));
-    // On a thread of its own. Requeueing many due deliveries takes long, and a node with a new
-    // lease must not wait for that.
+    schedulerThread.start();
     leasesChanged();
-    threads.add(
-        Thread.ofVirtual()
-            .name(group.name() + "-fences")
-            .start(() -> repeat(Duration.ZERO, this::awaitLeases, this::fence)));
-    // On a thread of its own. Removing much old data takes long, and due deliveries must not wait
-    // for that.
-    threads.add(
-        Thread.ofVirtual()
-            .name(group.name() + "-cleanup")
-            .start(() -> repeat(cleanupInterval, this::trim, this::forgetKeys, this::dropUploads)));
-    // On a thread of its own, because a million deliveries can expire at once.
-    threads.add(
-        Thread.ofVirtual()
-            .name(group.name() + "-expiry")
-            .start(() -> repeat(INTERVAL, expiry::runIfDue)));
-    threads.add(
-        Thread.ofVirtual()
-            .name(group.name() + "-deadlines")
-            .start(() -> repeat(INTERVAL, deadlines::run)));
-    // On a thread of its own, because a million deliveries can be delayed at once.
-    threads.add(
-        Thread.ofVirtual()
-            .name(group.name() + "-delays")
-            .start(() -> repeat(INTERVAL, delays::runIfDue)));
+    // Separate tasks, because each of them can take long: a million deliveries can be due, expire
+    // or be delayed at once. A node with a new lease must not wait for that.
+    String name = group.name();
+    tasks.every(name + "-requeueing", INTERVAL, this::requeue);
+    tasks.every(name + "-fences", Duration.ofNanos(1), this::followLeases);
+    tasks.every(name + "-cleanup", cleanupInterval, this::cleanUp);
+    tasks.every(name + "-expiry", INTERVAL, expiry::runIfDue);
+    tasks.every(name + "-deadlines", INTERVAL, deadlines::run);
+    tasks.every(name + "-delays", INTERVAL, delays::runIfDue);
     planRequests.release();
   }
 
@@ -198,9 +178,11 @@ final class ShardLeader implements AutoCloseable {
     leaseChanges.release();
   }
 
-  private void awaitLeases() throws InterruptedException {
+  /** Waits for a change of the leases, at most for {@link #INTERVAL}, and applies it. */
+  private void followLeases() throws InterruptedException {
     var _ = leaseChanges.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     leaseChanges.drainPermits();
+    fence();
   }
 
   /**
@@ -304,7 +286,8 @@ final class ShardLeader implements AutoCloseable {
     group.setEntryContributor(RaftGroupHandle.EntryContributor.NONE);
     stateMachine.detach();
     scheduler.close();
-    threads.forEach(Thread::interrupt);
+    schedulerThread.interrupt();
+    tasks.stop();
   }
 
   private void scheduleClaims() {
@@ -369,7 +352,7 @@ final class ShardLeader implements AutoCloseable {
       // The replica is about to stop and logs the cause.
       LOG.warn("leader cannot read its database group={} error={}", group.name(), e.getMessage());
     } else if (open) {
-      LOG.error("leader task failed, retrying group={}", group.name(), e);
+      LOG.error("claim scheduler failed, retrying group={}", group.name(), e);
     }
   }
 
@@ -403,27 +386,17 @@ final class ShardLeader implements AutoCloseable {
         .setFence(FenceNode.newBuilder().setNode(node).setEpoch(epoch).setLive(live));
   }
 
-  /** Periodic task of the leader. */
-  private interface Task {
-    void run() throws InterruptedException;
+  private void requeue() throws InterruptedException {
+    scheduler.followSuspensions(this::queuedLanes);
+    scheduler.wakeForWork();
+    releaseDue();
+    reroute();
   }
 
-  private void repeat(Duration pause, Task... tasks) {
-    try {
-      while (open) {
-        try {
-          for (Task task : tasks) {
-            task.run();
-          }
-        } catch (RuntimeException e) {
-          logFailure(e);
-        }
-        // The tasks are periodic.
-        TimeUnit.NANOSECONDS.sleep(pause.toNanos());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  private void cleanUp() throws InterruptedException {
+    trim();
+    forgetKeys();
+    dropUploads();
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.mailraft.queue.store;
 
+import io.mailraft.queue.task.TemporaryFailure;
+
 /** Thrown if a database cannot be read or written. The replica stops and keeps its files. */
-public class StoreException extends RuntimeException {
+public class StoreException extends RuntimeException implements TemporaryFailure {
   private static final long serialVersionUID = 1L;
 
   public StoreException(String message, Throwable cause) {

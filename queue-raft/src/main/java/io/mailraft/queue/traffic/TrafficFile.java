@@ -2,14 +2,12 @@ package io.mailraft.queue.traffic;
 
 import io.mailraft.api.local.SavedTraffic;
 import io.mailraft.queue.store.SmallFile;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,8 +18,6 @@ public final class TrafficFile implements AutoCloseable {
 
   private final Path file;
   private final TrafficHistory history;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("traffic-file").factory());
   private SavedTraffic last = SavedTraffic.getDefaultInstance();
 
   private TrafficFile(Path file, TrafficHistory history) {
@@ -48,28 +44,25 @@ public final class TrafficFile implements AutoCloseable {
   }
 
   /** Starts to save the history. */
-  public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::save, INTERVAL.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  public void start(PeriodicTasks tasks) {
+    tasks.every("traffic-file", INTERVAL, INTERVAL, this::save);
   }
 
-  private synchronized void save() {
-    try {
-      SavedTraffic now = history.save();
-      if (!now.equals(last)) {
-        SmallFile.replace(file, ByteBuffer.wrap(now.toByteArray()));
-        last = now;
-      }
-    } catch (IOException | RuntimeException e) {
-      LOG.warn("cannot save the rates of the last day, retrying error=\"{}\"", e.getMessage());
+  private synchronized void save() throws IOException {
+    SavedTraffic now = history.save();
+    if (!now.equals(last)) {
+      SmallFile.replace(file, ByteBuffer.wrap(now.toByteArray()));
+      last = now;
     }
   }
 
   /** Saves the history a last time. Call after the replicas have stopped. */
   @Override
   public void close() {
-    thread.shutdownNow();
-    save();
+    try {
+      save();
+    } catch (IOException e) {
+      LOG.warn("cannot save the rates of the last day error=\"{}\"", e.getMessage());
+    }
   }
 }

@@ -15,6 +15,7 @@ import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Expiry of leases, with a clock that the test moves. */
@@ -37,6 +39,7 @@ class LeaseExpirerTest {
   private final ControlStateMachine stateMachine = new ControlStateMachine();
   private final LocalGroup group = new LocalGroup();
   private final AtomicLong nanos = new AtomicLong();
+  @AutoClose private final PeriodicTasks tasks = new PeriodicTasks();
 
   /**
    * Group of one replica. Applies proposals at once, or when the test calls {@link #applyWaiting}.
@@ -181,18 +184,17 @@ class LeaseExpirerTest {
   @Test
   void i5_a_lease_expires_a_full_term_after_its_last_renewal_and_not_before()
       throws InterruptedException {
-    try (LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get)) {
-      expirer.start();
-      expirer.leading(1);
-      long epoch = join();
-      advance(TERM.minusMillis(1));
-      group.propose(renewal(epoch)).join();
-      advance(TERM.minusMillis(1));
-      expirer.expireLeases();
-      assertThat(live()).isTrue();
-      advance(Duration.ofMillis(1));
-      await(() -> !live());
-    }
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    expirer.start(tasks);
+    expirer.leading(1);
+    long epoch = join();
+    advance(TERM.minusMillis(1));
+    group.propose(renewal(epoch)).join();
+    advance(TERM.minusMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
+    advance(Duration.ofMillis(1));
+    await(() -> !live());
   }
 
   private static Record renewal(long epoch) {
@@ -214,23 +216,22 @@ class LeaseExpirerTest {
 
   /** The expirer is not started, so it only knows the record from the call before the proposal. */
   private void assertLeaseStaysLive(LongFunction<Record> again) {
-    try (LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get)) {
-      expirer.leading(1);
-      Record record = again.apply(join());
-      expirer.expireLeases();
-      group.paused = true;
-      advance(TERM.minusMillis(1));
-      expirer.proposing(record);
-      var _ = group.propose(record);
-      // The disk is slow: the record is applied after the term has ended.
-      advance(Duration.ofMillis(1));
-      expirer.expireLeases();
-      group.applyWaiting();
-      assertThat(live()).isTrue();
-      advance(TERM.minusMillis(1));
-      expirer.expireLeases();
-      assertThat(live()).isFalse();
-    }
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    expirer.leading(1);
+    Record record = again.apply(join());
+    expirer.expireLeases();
+    group.paused = true;
+    advance(TERM.minusMillis(1));
+    expirer.proposing(record);
+    var _ = group.propose(record);
+    // The disk is slow: the record is applied after the term has ended.
+    advance(Duration.ofMillis(1));
+    expirer.expireLeases();
+    group.applyWaiting();
+    assertThat(live()).isTrue();
+    advance(TERM.minusMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isFalse();
   }
 
   @Test
@@ -238,67 +239,63 @@ class LeaseExpirerTest {
       throws InterruptedException {
     join();
     advance(TERM.multipliedBy(10));
-    try (LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get)) {
-      expirer.start();
-      expirer.leading(2);
-      expirer.expireLeases();
-      assertThat(live()).isTrue();
-      advance(TERM.minusMillis(1));
-      expirer.expireLeases();
-      assertThat(live()).isTrue();
-      advance(Duration.ofMillis(1));
-      await(() -> !live());
-    }
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    expirer.start(tasks);
+    expirer.leading(2);
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
+    advance(TERM.minusMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
+    advance(Duration.ofMillis(1));
+    await(() -> !live());
   }
 
   @Test
   void a_follower_expires_no_lease() {
     join();
-    try (LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get)) {
-      expirer.leading(1);
-      expirer.following(Optional.empty());
-      advance(TERM.multipliedBy(2));
-      expirer.expireLeases();
-      assertThat(live()).isTrue();
-    }
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    expirer.leading(1);
+    expirer.following(Optional.empty());
+    advance(TERM.multipliedBy(2));
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
   }
 
   @Test
   void i5_a_lease_without_an_event_expires_after_a_full_term() throws Exception {
-    try (LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get)) {
-      // Not started, so it gets no event for the new lease, as if the join was applied while this
-      // node became the leader.
-      expirer.leading(1);
-      join();
-      expirer.expireLeases();
-      advance(TERM.minusMillis(1));
-      expirer.expireLeases();
-      assertThat(live()).isTrue();
-      advance(Duration.ofMillis(1));
-      expirer.expireLeases();
-      await(() -> !live());
-    }
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    // Not started, so it gets no event for the new lease, as if the join was applied while this
+    // node became the leader.
+    expirer.leading(1);
+    join();
+    expirer.expireLeases();
+    advance(TERM.minusMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
+    advance(Duration.ofMillis(1));
+    expirer.expireLeases();
+    await(() -> !live());
   }
 
   @Test
   void a_failed_run_is_repeated() throws Exception {
-    try (LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get)) {
-      expirer.start();
-      expirer.leading(1);
-      join();
-      synchronized (group) {
-        group.broken = true;
-        advance(TERM);
-      }
-      await(
-          () -> {
-            synchronized (group) {
-              return !group.broken;
-            }
-          });
-      assertThat(live()).as("the expiry was not proposed").isTrue();
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    expirer.start(tasks);
+    expirer.leading(1);
+    join();
+    synchronized (group) {
+      group.broken = true;
       advance(TERM);
-      await(() -> !live());
     }
+    await(
+        () -> {
+          synchronized (group) {
+            return !group.broken;
+          }
+        });
+    assertThat(live()).as("the expiry was not proposed").isTrue();
+    advance(TERM);
+    await(() -> !live());
   }
 }

@@ -16,6 +16,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -134,7 +135,14 @@ class LaneMemoryTest {
     ClusterState control = new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0));
     try (ShardLeader leader =
         new ShardLeader(
-            group, stateMachine, settings, InstantSource.system(), 1, () -> 0, () -> control)) {
+            group,
+            stateMachine,
+            settings,
+            InstantSource.system(),
+            1,
+            () -> 0,
+            () -> control,
+            new PeriodicTasks())) {
       leader.start();
       await(() -> checks.get() > 3 || counters.lanes().size() == 5000);
       assertThat(counters.lanes().size()).isEqualTo(1000);

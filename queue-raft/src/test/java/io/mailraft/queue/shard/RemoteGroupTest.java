@@ -21,6 +21,7 @@ import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.testkit.cluster.Await;
 import java.time.Duration;
@@ -106,7 +107,8 @@ class RemoteGroupTest {
             () -> List.copyOf(replicas.keySet()),
             replicas::get,
             (record, level) -> record,
-            traffic);
+            traffic,
+            new PeriodicTasks());
   }
 
   @AfterEach

@@ -25,6 +25,7 @@ import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -70,7 +71,8 @@ class ShardLeaderTest {
           InstantSource.system(),
           NODE,
           controlIndex::get,
-          control::get);
+          control::get,
+          new PeriodicTasks());
 
   @AfterEach
   void stop() {

@@ -16,11 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -45,8 +46,8 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   /** Empty in a copy without a cluster. */
   private final Optional<KeyValueStore> entries;
 
-  private final ScheduledExecutorService reader =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("accounts").factory());
+  private final ExecutorService reader =
+      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("accounts").factory());
 
   /** Names of changed accounts that the thread has not read yet. */
   private final Set<String> changed = ConcurrentHashMap.newKeySet();
@@ -131,7 +132,7 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
 
   private void schedule() {
     if (!reader.isShutdown() && scheduled.compareAndSet(false, true)) {
-      var _ = reader.submit(this::read);
+      reader.execute(this::read);
     }
   }
 
@@ -172,9 +173,8 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
       // The database is not open yet, or is being replaced.
       LOG.debug("accounts not read, retrying", e);
       replaced.set(true);
-      if (!reader.isShutdown()) {
-        var _ = reader.schedule(this::read, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-      }
+      CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+          .execute(this::schedule);
     }
   }
 

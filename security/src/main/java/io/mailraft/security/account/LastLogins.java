@@ -7,6 +7,7 @@ import io.mailraft.api.log.EntryChange;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -18,9 +19,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Writer of the last logins of accounts and API keys. A login costs only a look-up in memory. Each
  * node writes an account at most once an hour, so that the times are exact to an hour.
  */
-public final class LastLogins implements AutoCloseable {
+public final class LastLogins {
   private static final Logger LOG = LoggerFactory.getLogger(LastLogins.class);
   private static final Duration INTERVAL = Duration.ofHours(1);
 
@@ -41,8 +39,6 @@ public final class LastLogins implements AutoCloseable {
   private final KeyValueStore entries;
   private final ClusterAccounts accounts;
   private final InstantSource clock;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("last-logins").factory());
 
   /** Logins of the last hour. */
   private final Cache<Login, Boolean> recent =
@@ -64,10 +60,8 @@ public final class LastLogins implements AutoCloseable {
     this.clock = clock;
   }
 
-  public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(
-            this::write, DELAY.toMillis(), DELAY.toMillis(), TimeUnit.MILLISECONDS);
+  public void start(PeriodicTasks tasks) {
+    tasks.every("last-logins", DELAY, DELAY, this::write);
   }
 
   /** Called for each login, cached or not. */
@@ -81,21 +75,17 @@ public final class LastLogins implements AutoCloseable {
     }
   }
 
-  private void write() {
+  private void write() throws QueueException {
     Map<String, Set<String>> credentials = new HashMap<>();
     while (credentials.size() < WRITE_ACCOUNTS_MAX && !waiting.isEmpty()) {
       Login login = waiting.remove();
       credentials.computeIfAbsent(login.account(), _ -> new HashSet<>()).add(login.credential());
     }
     List<EntryChange> changes = new ArrayList<>();
-    try {
-      credentials.forEach((name, used) -> change(name, used).ifPresent(changes::add));
-      // If another node has written one of them just now, the next logins are written in an hour.
-      if (!entries.write(changes)) {
-        LOG.debug("last logins not written: another node has changed them");
-      }
-    } catch (QueueException | RuntimeException e) {
-      LOG.debug("last logins not written", e);
+    credentials.forEach((name, used) -> change(name, used).ifPresent(changes::add));
+    // If another node has written one of them just now, the next logins are written in an hour.
+    if (!entries.write(changes)) {
+      LOG.debug("last logins not written: another node has changed them");
     }
   }
 
@@ -122,10 +112,5 @@ public final class LastLogins implements AutoCloseable {
     return isOutdated
         ? Optional.of(AccountStore.USE.put(name, next.build(), row.map(Row::revision).orElse(0L)))
         : Optional.empty();
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.security.auth;
 
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,7 +8,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,12 +16,11 @@ import org.slf4j.LoggerFactory;
  * Checks files for changes every second and reloads them. If the new content is invalid, one error
  * is logged, the previous content stays in use, and the next reload follows the next change.
  */
-public final class FileWatcher implements AutoCloseable {
+public final class FileWatcher {
   private static final Logger LOG = LoggerFactory.getLogger(FileWatcher.class);
-  private static final long CHECK_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final List<WatchedFiles> watched = new CopyOnWriteArrayList<>();
-  private volatile boolean closed;
 
   /** Loads one group of files. */
   @FunctionalInterface
@@ -85,9 +84,13 @@ public final class FileWatcher implements AutoCloseable {
     }
   }
 
-  /** Starts the thread that checks the files. */
-  public FileWatcher() {
-    Thread.ofVirtual().name("file-watcher").start(this::watch);
+  /**
+   * Starts the task that checks the files.
+   *
+   * @param name name of the task
+   */
+  public FileWatcher(String name, PeriodicTasks tasks) {
+    tasks.every(name, INTERVAL, INTERVAL, () -> watched.forEach(WatchedFiles::reloadIfChanged));
   }
 
   /**
@@ -106,17 +109,5 @@ public final class FileWatcher implements AutoCloseable {
    */
   public void add(String description, Supplier<List<Path>> files, Reload reload) {
     watched.add(new WatchedFiles(description, files, reload));
-  }
-
-  private void watch() {
-    while (!closed) {
-      LockSupport.parkNanos(CHECK_NANOS);
-      watched.forEach(WatchedFiles::reloadIfChanged);
-    }
-  }
-
-  @Override
-  public void close() {
-    closed = true;
   }
 }

@@ -4,6 +4,7 @@ import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
@@ -13,9 +14,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * files. The leader of the control group also checks the DNS records of new keys, and deletes
  * provided keys that no message needs.
  */
-public final class DkimTasks implements AutoCloseable {
+public final class DkimTasks {
   private static final Logger LOG = LoggerFactory.getLogger(DkimTasks.class);
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -41,8 +39,6 @@ public final class DkimTasks implements AutoCloseable {
   private final DnsResolver dns;
   private final KeyFiles files;
   private final InstantSource clock;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("dkim-tasks").factory());
 
   /** Name of the last key that was checked, because a round checks one page. */
   private String lastChecked = "";
@@ -78,11 +74,11 @@ public final class DkimTasks implements AutoCloseable {
   }
 
   /** Starts the tasks. The node must have joined its cluster. */
-  public void start() {
-    var _ = thread.scheduleWithFixedDelay(this::run, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  public void start(PeriodicTasks tasks) {
+    tasks.every("dkim-keys", INTERVAL, this::run);
   }
 
-  private void run() {
+  private void run() throws QueueException {
     try {
       logProblem(agreement.problem().orElse(""));
       files.importNew();
@@ -90,10 +86,8 @@ public final class DkimTasks implements AutoCloseable {
         checkRecords();
         lastUnused = provided.deleteUnused(lastUnused, PAGE);
       }
-    } catch (QueueException | SecretsUnavailableException e) {
-      LOG.debug("DKIM tasks interrupted, retrying", e);
-    } catch (RuntimeException e) {
-      LOG.warn("DKIM tasks failed, retrying", e);
+    } catch (SecretsUnavailableException e) {
+      LOG.debug("DKIM keys cannot be stored, retrying", e); // logProblem reports the reason.
     }
   }
 
@@ -149,10 +143,5 @@ public final class DkimTasks implements AutoCloseable {
       result = "lookup failed: " + e.getCause().getMessage();
     }
     keys.onChecked(key, visible, result);
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

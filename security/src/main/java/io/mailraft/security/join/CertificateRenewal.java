@@ -3,6 +3,7 @@ package io.mailraft.security.join;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +15,6 @@ import java.time.InstantSource;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * because the other nodes compare it. New connections use it within a second ({@link
  * PeerCertificates}).
  */
-public final class CertificateRenewal implements AutoCloseable {
+public final class CertificateRenewal {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);
   private static final Duration INTERVAL = Duration.ofHours(1);
 
@@ -42,9 +40,6 @@ public final class CertificateRenewal implements AutoCloseable {
   private final HostPort inForce;
   private final Supplier<HostPort> address;
   private final InstantSource clock;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofVirtual().name("certificate-renewal").factory());
 
   /**
    * @param node name of this node
@@ -72,21 +67,8 @@ public final class CertificateRenewal implements AutoCloseable {
   }
 
   /** Starts the checks. */
-  public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(this::review, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-  }
-
-  private void review() {
-    try {
-      renewIfNeeded(address.get().host());
-    } catch (IOException | RuntimeException e) {
-      LOG.error(
-          "certificate of this node not renewed, trying again in an hour file={} cause=\"{}\"",
-          files.certificate(),
-          e.getMessage());
-      LOG.debug("certificate not renewed", e);
-    }
+  public void start(PeriodicTasks tasks) {
+    tasks.every("certificate-renewal", INTERVAL, () -> renewIfNeeded(address.get().host()));
   }
 
   /**
@@ -147,10 +129,5 @@ public final class CertificateRenewal implements AutoCloseable {
         PeerCertificates.hosts(chain.getFirst()),
         chain.getFirst().getNotAfter().toInstant(),
         reason);
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

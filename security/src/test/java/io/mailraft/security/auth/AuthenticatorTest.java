@@ -10,6 +10,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.mailraft.config.hook.HookConfig;
 import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.config.node.AccessConfig;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ClusterAccounts;
@@ -66,9 +67,10 @@ class AuthenticatorTest {
       "$argon2id$v=19$m=65536,t=2,p=1$c29tZXNhbHQ$CTFhFdXPJO1aFaMaO6Mm5c8y7cJHAph8ArZWb2GRPPc";
 
   @TempDir private Path directory;
-  private final FileWatcher follower = new FileWatcher();
+  private final PeriodicTasks tasks = new PeriodicTasks();
+  private final FileWatcher follower = new FileWatcher("files", tasks);
   private final AtomicLong nanoTime = new AtomicLong();
-  private final List<AutoCloseable> open = new ArrayList<>(List.of(follower));
+  private final List<AutoCloseable> open = new ArrayList<>(List.of(tasks));
 
   @AfterEach
   void close() throws Exception {

@@ -26,6 +26,7 @@ import io.mailraft.mail.mime.UnsendableContentException;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -99,8 +100,9 @@ class DkimKeysTest {
     DkimTasks tasks =
         new DkimTasks(
             keys, provided, agreement, queue.entries(), resolver, directory.resolve("keys"), clock);
-    opened.push(tasks);
-    tasks.start();
+    PeriodicTasks runner = new PeriodicTasks();
+    opened.push(runner);
+    tasks.start(runner);
     // The key-value store needs the format level of this version.
     Await.until(TIMEOUT, "secrets can be stored", () -> agreement.problem().isEmpty());
   }

@@ -15,6 +15,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.mailraft.testkit.cluster.Await;
@@ -31,10 +32,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -278,44 +281,59 @@ class JoinTokensTest {
   }
 
   @Test
+  void an_error_does_not_end_the_renewal_of_the_certificate_silently() throws Exception {
+    Error error = new NoClassDefFoundError("sample");
+    CompletableFuture<Throwable> fatal = new CompletableFuture<>();
+    CertificateRenewal renewal =
+        new CertificateRenewal(
+            "n1",
+            PeerCertificateFiles.issued(directory),
+            authority,
+            directory.resolve("unused.key"),
+            new HostPort("127.0.0.1", 7100),
+            () -> {
+              throw error;
+            },
+            () -> now);
+    try (PeriodicTasks tasks =
+        new PeriodicTasks((_, cause) -> fatal.complete(cause), PeriodicTasks.Observer.NONE)) {
+      renewal.start(tasks);
+      assertThat(fatal.get(60, TimeUnit.SECONDS)).isSameAs(error);
+    }
+  }
+
+  @Test
   void a_certificate_is_renewed_in_time_and_for_a_new_address() throws Exception {
     PeerCertificateFiles files = PeerCertificateFiles.issued(directory);
     AtomicReference<HostPort> address = new AtomicReference<>(new HostPort("127.0.0.1", 7100));
     Path key = directory.resolve("copied.key");
     Instant before = now;
-    try (CertificateRenewal renewal =
+    CertificateRenewal renewal =
         new CertificateRenewal(
-            "n1",
-            files,
-            authority,
-            key,
-            new HostPort("127.0.0.1", 7100),
-            address::get,
-            () -> now)) {
-      renewal.renewIfNeeded("127.0.0.1");
-      assertThat(key).hasSameTextualContentAs(directory.resolve("secrets.key"));
-      PeerCertificates certificates = PeerCertificates.open(files);
-      X509Certificate first = certificates.certificate();
-      assertThat(certificates.authorities())
-          .containsExactly(PeerCertificates.fingerprint(authority.certificate().orElseThrow()));
-      now = before.plus(Duration.ofDays(29));
-      renewal.renewIfNeeded("127.0.0.1");
-      certificates.reload();
-      assertThat(certificates.certificate()).isEqualTo(first);
+            "n1", files, authority, key, new HostPort("127.0.0.1", 7100), address::get, () -> now);
+    renewal.renewIfNeeded("127.0.0.1");
+    assertThat(key).hasSameTextualContentAs(directory.resolve("secrets.key"));
+    PeerCertificates certificates = PeerCertificates.open(files);
+    X509Certificate first = certificates.certificate();
+    assertThat(certificates.authorities())
+        .containsExactly(PeerCertificates.fingerprint(authority.certificate().orElseThrow()));
+    now = before.plus(Duration.ofDays(29));
+    renewal.renewIfNeeded("127.0.0.1");
+    certificates.reload();
+    assertThat(certificates.certificate()).isEqualTo(first);
 
-      now = before.plus(Duration.ofDays(31));
-      renewal.renewIfNeeded("127.0.0.1");
-      certificates.reload();
-      X509Certificate second = certificates.certificate();
-      assertThat(second.getPublicKey()).isEqualTo(first.getPublicKey());
-      assertThat(second.getNotAfter().toInstant()).isAfter(before.plus(Duration.ofDays(120)));
+    now = before.plus(Duration.ofDays(31));
+    renewal.renewIfNeeded("127.0.0.1");
+    certificates.reload();
+    X509Certificate second = certificates.certificate();
+    assertThat(second.getPublicKey()).isEqualTo(first.getPublicKey());
+    assertThat(second.getNotAfter().toInstant()).isAfter(before.plus(Duration.ofDays(120)));
 
-      renewal.renewIfNeeded("mx.example.com");
-      certificates.reload();
-      assertThat(PeerCertificates.isFor(second, "mx.example.com")).isFalse();
-      assertThat(PeerCertificates.isFor(certificates.certificate(), "mx.example.com")).isTrue();
-      assertThat(PeerCertificates.isFor(certificates.certificate(), "127.0.0.1")).isTrue();
-    }
+    renewal.renewIfNeeded("mx.example.com");
+    certificates.reload();
+    assertThat(PeerCertificates.isFor(second, "mx.example.com")).isFalse();
+    assertThat(PeerCertificates.isFor(certificates.certificate(), "mx.example.com")).isTrue();
+    assertThat(PeerCertificates.isFor(certificates.certificate(), "127.0.0.1")).isTrue();
     now = before;
   }
 }

@@ -40,7 +40,7 @@ class OperatorKeyRotationTest {
         new SecretsKeyAgreement("n1", key, true, queue.entries(), () -> List.of("n1"));
     ClusterAuthority authority = new ClusterAuthority(key, agreement, queue.entries(), clock);
     JoinTokens tokens = new JoinTokens(queue.entries(), queue.members()::member, clock);
-    try (CertificateRenewal renewal =
+    CertificateRenewal renewal =
         new CertificateRenewal(
             "n1",
             PeerCertificateFiles.issued(data),
@@ -48,7 +48,8 @@ class OperatorKeyRotationTest {
             file,
             queue.address(),
             queue::address,
-            clock)) {
+            clock);
+    try (queue) {
       Await.until(
           Duration.ofSeconds(60), "secrets can be stored", () -> agreement.problem().isEmpty());
       SecretStore secrets = new SecretStore(key, agreement, queue.entries());
@@ -88,8 +89,6 @@ class OperatorKeyRotationTest {
       for (int number = 0; number < SECRETS; number++) {
         assertThat(secrets.get("secret-" + number)).contains(large);
       }
-    } finally {
-      queue.close();
     }
   }
 }

@@ -11,6 +11,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -198,6 +199,37 @@ final class ModuleRules {
   /** Returns the names of the modules, as in their packages. */
   static List<String> moduleNames() {
     return IMPORTS.stream().map(Imports::module).toList();
+  }
+
+  /** Returns the rule that a node has one runner of periodic tasks. */
+  static ArchRule schedulers(String root) {
+    // Timers for single short delays, and executors of a type that Armeria requires.
+    Set<String> exempt =
+        Set.of("PeriodicTasks", "QueueTimer", "UnreadTimeout", "HttpServers", "AdminJsonApi");
+    Set<String> scheduling =
+        Set.of(
+            "scheduleWithFixedDelay",
+            "scheduleAtFixedRate",
+            "newScheduledThreadPool",
+            "newSingleThreadScheduledExecutor");
+    return noClasses()
+        .that()
+        .resideInAnyPackage(
+            SERVER.stream().map(module -> root + "." + module + "..").toArray(String[]::new))
+        .and(
+            DescribedPredicate.describe(
+                "are not exempt", type -> !exempt.contains(type.getSimpleName())))
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "a scheduler is created or repeats a task",
+                access ->
+                    scheduling.contains(access.getName())
+                        || access.getTargetOwner().isEquivalentTo(java.util.Timer.class)
+                        || access
+                            .getTargetOwner()
+                            .isEquivalentTo(ScheduledThreadPoolExecutor.class)))
+        .because("a scheduler hides the errors of its tasks; use PeriodicTasks");
   }
 
   /** Returns the rule for names of packages. */

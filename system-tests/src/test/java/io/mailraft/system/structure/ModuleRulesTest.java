@@ -118,6 +118,17 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void periodic_tasks_have_no_schedulers_of_their_own() {
+    assertThat(violations(List.of(ModuleRules.schedulers(ROOT)), PROGRAM)).isEmpty();
+    JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES);
+    assertThat(String.join("\n", violations(List.of(ModuleRules.schedulers(SAMPLES)), samples)))
+        .contains(
+            "newSingleThreadScheduledExecutor",
+            "scheduleWithFixedDelay",
+            "ScheduledThreadPoolExecutor.<init>");
+  }
+
+  @Test
   void the_rules_find_violations_in_sample_classes() {
     JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES);
     List<String> violations = violations(ModuleRules.modules(SAMPLES), samples);

@@ -39,7 +39,9 @@ import io.mailraft.queue.raft.ratis.UnappliedBacklog;
 import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -115,7 +117,7 @@ public final class RaftHost implements AutoCloseable {
   private final AtomicLong calls = new AtomicLong();
   private final RaftPortConnections connections;
   private final List<Consumer<Throwable>> listeners = new ArrayList<>();
-  private final RaftMaintenance maintenance = new RaftMaintenance();
+  private final RaftMaintenance maintenance;
   private final Semaphore memberChanges = new Semaphore(0);
   private final UnappliedBacklog.Room room = UnappliedBacklog.Room.ofHeap();
 
@@ -144,7 +146,7 @@ public final class RaftHost implements AutoCloseable {
       RaftHostSettings settings,
       List<GroupSpec> groups,
       UnaryOperator<NettyServerBuilder> services) {
-    this(settings, CurrentMembers.of(settings), groups, services, false);
+    this(settings, CurrentMembers.of(settings), groups, services, new PeriodicTasks(), false);
   }
 
   /**
@@ -159,8 +161,9 @@ public final class RaftHost implements AutoCloseable {
       RaftHostSettings settings,
       CurrentMembers members,
       List<GroupSpec> groups,
-      UnaryOperator<NettyServerBuilder> services) {
-    this(settings, members, groups, services, false);
+      UnaryOperator<NettyServerBuilder> services,
+      PeriodicTasks tasks) {
+    this(settings, members, groups, services, tasks, false);
   }
 
   /**
@@ -173,7 +176,9 @@ public final class RaftHost implements AutoCloseable {
       CurrentMembers members,
       List<GroupSpec> groups,
       UnaryOperator<NettyServerBuilder> services,
+      PeriodicTasks tasks,
       boolean catchingUp) {
+    this.maintenance = new RaftMaintenance(tasks);
     this.settings = settings;
     this.members = members;
     this.catchingUp = catchingUp;
@@ -354,13 +359,17 @@ public final class RaftHost implements AutoCloseable {
       open(raftServer, replica);
     }
     membership.addGroups(placed.stream().map(GroupReplica::name).collect(Collectors.toSet()));
-    maintenance.schedule(INDEX_INTERVAL, this::saveCommittedIndexes);
+    maintenance.schedule("raft-commit-indexes", INDEX_INTERVAL, this::saveCommittedIndexes);
     maintenance.schedule(
+        "raft-aborted-snapshots",
         IncomingSnapshots.STALLED,
         () ->
             opened()
                 .forEach(replica -> replica.machine().getStateMachineStorage().deleteAborted()));
-    maintenance.schedule(Duration.ofMinutes(1), () -> opened().forEach(GroupReplica::everyMinute));
+    maintenance.schedule(
+        "raft-replica-upkeep",
+        Duration.ofMinutes(1),
+        () -> opened().forEach(GroupReplica::everyMinute));
     maintenance.scheduleElectionTasks(raftServer, channels, settings, this::opened, catchingUp);
     storage = new OpenStorage(membership, channels);
   }
@@ -668,6 +677,8 @@ public final class RaftHost implements AutoCloseable {
       for (GroupReplica replica : replicas.values()) {
         replica.saveCommittedIndex();
       }
+    } catch (ClosedByInterruptException e) {
+      LOG.debug("interrupted by close, which saves the indexes again", e);
     } catch (IOException e) {
       onFailed(
           new StoreException(

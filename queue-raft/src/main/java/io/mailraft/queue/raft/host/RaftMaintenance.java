@@ -1,15 +1,14 @@
 package io.mailraft.queue.raft.host;
 
-import io.mailraft.queue.raft.LoggedTask;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.raft.ratis.PeerConnections;
 import io.mailraft.queue.raft.ratis.StuckFollowerWorkaround;
 import io.mailraft.queue.raft.ratis.TransitionalVoter;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
@@ -22,27 +21,29 @@ final class RaftMaintenance implements AutoCloseable {
    */
   private static final int SILENT_TIMEOUTS = 10;
 
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("raft-upkeep").factory());
+  private final PeriodicTasks tasks;
+  private volatile boolean closed;
+
+  RaftMaintenance(PeriodicTasks parent) {
+    // A platform thread, because elections must also work while virtual threads are stalled.
+    this.tasks = parent.group(Thread.ofPlatform().daemon().name("raft-upkeep"));
+  }
 
   /** Schedules a periodic task. */
-  void schedule(Duration period, Runnable task) {
-    LoggedTask loggedTask = new LoggedTask("maintenance of the Raft groups", task);
-    var _ =
-        thread.scheduleWithFixedDelay(
-            loggedTask, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+  void schedule(String name, Duration period, PeriodicTasks.Task task) {
+    tasks.every(name, period, period, task);
   }
 
   /** Runs a task once, after a delay. Does nothing after {@link #close}. */
   void after(Duration delay, Runnable task) {
-    if (!thread.isShutdown()) {
-      var _ =
-          thread.schedule(
-              new LoggedTask("maintenance of the Raft groups", task),
-              delay.toNanos(),
-              TimeUnit.NANOSECONDS);
-    }
+    CompletableFuture.delayedExecutor(
+            delay.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread)
+        .execute(
+            () -> {
+              if (!closed) {
+                task.run();
+              }
+            });
   }
 
   /**
@@ -61,6 +62,7 @@ final class RaftMaintenance implements AutoCloseable {
       return;
     }
     schedule(
+        "raft-candidate-connections",
         settings.electionTimeout().dividedBy(2),
         () -> {
           // This node may be a candidate that must request votes from the other nodes.
@@ -70,6 +72,7 @@ final class RaftMaintenance implements AutoCloseable {
         });
     Duration silence = settings.electionTimeout().multipliedBy(SILENT_TIMEOUTS);
     schedule(
+        "raft-silent-connections",
         silence,
         () ->
             channels.renewSilent(
@@ -79,6 +82,7 @@ final class RaftMaintenance implements AutoCloseable {
                     .toList(),
                 silence));
     schedule(
+        "raft-stuck-followers",
         settings.electionTimeout(),
         () ->
             replicas.get().stream()
@@ -92,6 +96,7 @@ final class RaftMaintenance implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    closed = true;
+    tasks.stop();
   }
 }

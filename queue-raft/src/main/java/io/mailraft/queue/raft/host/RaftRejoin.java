@@ -12,6 +12,7 @@ import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.raft.member.StorageReplacement;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +116,13 @@ public final class RaftRejoin {
           "cannot rejoin: this is the only node of the cluster, so no other node has its data");
     }
     try (RaftHost host =
-        new RaftHost(settings, members, List.of(control), UnaryOperator.identity(), true)) {
+        new RaftHost(
+            settings,
+            members,
+            List.of(control),
+            UnaryOperator.identity(),
+            new PeriodicTasks(),
+            true)) {
       host.catchUp(others, progress);
     }
   }

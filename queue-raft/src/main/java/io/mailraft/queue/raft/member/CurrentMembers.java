@@ -3,7 +3,6 @@ package io.mailraft.queue.raft.member;
 import com.google.protobuf.ByteString;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyException;
-import io.mailraft.queue.raft.LoggedTask;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.SmallFile;
@@ -187,7 +186,7 @@ public final class CurrentMembers implements AutoCloseable {
 
   private void run(Runnable task) {
     try {
-      thread.execute(new LoggedTask("members of the cluster", task));
+      thread.execute(task);
     } catch (RejectedExecutionException e) {
       LOG.debug("node is closing, members not updated", e);
     }

@@ -13,6 +13,7 @@ import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -287,6 +288,7 @@ class RejoinTest {
                       CurrentMembers.of(cluster.settings(node)),
                       List.of(new GroupSpec(TestCluster.GROUP, new LedgerStateMachine())),
                       UnaryOperator.identity(),
+                      new PeriodicTasks(),
                       true)) {
                 host.catchUp(others -> List.of(), progress);
               } catch (Exception e) {
