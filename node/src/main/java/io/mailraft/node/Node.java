@@ -68,7 +68,6 @@ import io.mailraft.ingress.smtp.SmtpListener;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.Spool;
-import io.mailraft.node.adapter.DeliveryHooks;
 import io.mailraft.node.adapter.DemandAdapter;
 import io.mailraft.node.adapter.OwnListeners;
 import io.mailraft.node.adapter.QueueDeliveryAdapter;
@@ -87,6 +86,7 @@ import io.mailraft.node.progress.DeliveryWork;
 import io.mailraft.node.progress.ProgressWatchdog;
 import io.mailraft.policy.access.AccessControl;
 import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.policy.hook.DeliveryHooks;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookLogins;
 import io.mailraft.policy.hook.Hooks;
@@ -116,6 +116,8 @@ import io.mailraft.security.dkim.DkimKeySelector;
 import io.mailraft.security.dkim.DkimKeys;
 import io.mailraft.security.dkim.DkimTasks;
 import io.mailraft.security.dkim.ProvidedKeys;
+import io.mailraft.security.join.NodeJoins;
+import io.mailraft.security.join.PeerCertificateNotice;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -631,7 +633,7 @@ public final class Node implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IOException("node cannot join its cluster: " + e.getCause(), e);
     }
-    joins.start(background, audit);
+    joins.start(background, (address, node) -> audit.add("join token", address, "join node", node));
     hooks.awaitFirst();
     IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
     dkimTasks.start(background);

@@ -1,5 +1,7 @@
 package io.mailraft.node.adapter;
 
+import io.mailraft.admin.diagnose.DeliveryDiagnostics;
+import io.mailraft.admin.diagnose.NodeAnswers;
 import io.mailraft.admin.document.RuleVersions;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;

@@ -7,8 +7,10 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.compute.Computation;
 import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.delivery.compute.IncidentException;
 import io.mailraft.delivery.compute.RunawayException;
 import io.mailraft.node.progress.Work.Step;
+import io.mailraft.policy.hook.HookWork;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.IncidentTable;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Runner of the work for deliveries. Records what is in progress, keeps suspects apart, and reports
  * incidents. Thread-safe.
  */
-public final class DeliveryWork implements ContentWork, AutoCloseable {
+public final class DeliveryWork implements ContentWork, HookWork, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeliveryWork.class);
 
   /**
@@ -144,7 +146,7 @@ public final class DeliveryWork implements ContentWork, AutoCloseable {
     return perform(claim, Step.CONTENT, () -> ComputePool.DELIVERY.run(name, computation));
   }
 
-  /** Calls the hooks for an attempt. */
+  @Override
   public <T, E extends Exception> T attemptHooks(Claim claim, Computation<T, E> call)
       throws E, IncidentException, InterruptedException {
     if (claim.incidents().isBlamed()) {
@@ -153,7 +155,7 @@ public final class DeliveryWork implements ContentWork, AutoCloseable {
     return perform(claim, Step.ATTEMPT_HOOKS, call);
   }
 
-  /** Calls the hooks for an outcome. */
+  @Override
   public void outcomeHooks(Claim claim, Runnable call) throws IncidentException {
     var _ =
         perform(

@@ -9,6 +9,7 @@ import io.mailraft.delivery.DsnParameters;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.compute.Computation;
 import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.delivery.compute.IncidentException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

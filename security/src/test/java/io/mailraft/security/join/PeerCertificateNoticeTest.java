@@ -1,4 +1,4 @@
-package io.mailraft.node;
+package io.mailraft.security.join;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.mailraft.node.adapter;
+package io.mailraft.admin.diagnose;
 
 import io.mailraft.api.link.ClaimsAnswer;
 import io.mailraft.api.link.NodeAnswer;
@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Answers to questions of the nodes, this one included, about the mail that this node sends. */
-final class NodeAnswers {
+public final class NodeAnswers {
   /** Maximum number of sites in an answer. */
   private static final int SITES_MAX = 500;
 
@@ -30,7 +30,7 @@ final class NodeAnswers {
   private final DeliveryEngine delivery;
   private final DeliveryDiagnostics diagnostics;
 
-  NodeAnswers(Queue queue, DeliveryEngine delivery, DeliveryDiagnostics diagnostics) {
+  public NodeAnswers(Queue queue, DeliveryEngine delivery, DeliveryDiagnostics diagnostics) {
     this.queue = queue;
     this.delivery = delivery;
     this.diagnostics = diagnostics;
@@ -40,7 +40,7 @@ final class NodeAnswers {
   private record ZoneSite(String zone, SiteReport report) {}
 
   /** Answers a question. Does not block. */
-  CompletableFuture<NodeAnswer> answer(NodeQuestion question) {
+  public CompletableFuture<NodeAnswer> answer(NodeQuestion question) {
     return switch (question.getBodyCase()) {
       // On another thread, because there can be many sites.
       case SITES ->

@@ -1,6 +1,5 @@
-package io.mailraft.node;
+package io.mailraft.security.join;
 
-import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
@@ -9,23 +8,16 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.task.PeriodicTasks;
-import io.mailraft.security.join.Admission;
-import io.mailraft.security.join.CertificateRenewal;
-import io.mailraft.security.join.ClusterAuthority;
-import io.mailraft.security.join.JoinTokenIssuer;
-import io.mailraft.security.join.JoinTokens;
-import io.mailraft.security.join.KeyRotations;
-import io.mailraft.security.join.RotationLeader;
-import io.mailraft.security.join.RotationMember;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /** Admission of new nodes, the certificate of this one, and the rotation of the keys. */
-final class NodeJoins {
+public final class NodeJoins {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final MailraftConfig config;
@@ -40,7 +32,7 @@ final class NodeJoins {
   private final RotationMember rotationMember;
   private final RotationLeader rotationLeader;
 
-  NodeJoins(
+  public NodeJoins(
       MailraftConfig config, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
     this.config = config;
     this.queue = queue;
@@ -79,7 +71,7 @@ final class NodeJoins {
         new RotationLeader(config.cluster().name(), queue, secretsKey, authority, tokens);
   }
 
-  KeyRotations rotations() {
+  public KeyRotations rotations() {
     return rotations;
   }
 
@@ -92,7 +84,7 @@ final class NodeJoins {
         .orElseGet(queue::address);
   }
 
-  JoinTokenIssuer tokens() {
+  public JoinTokenIssuer tokens() {
     return issuer;
   }
 
@@ -100,7 +92,7 @@ final class NodeJoins {
    * Renews the certificate from now on, if the cluster issues it. Call this method before the node
    * joins its cluster: other nodes reject an expired certificate.
    */
-  void renewCertificate(PeriodicTasks tasks) {
+  public void renewCertificate(PeriodicTasks tasks) {
     if (queue.peerCertificates().filter(PeerCertificates::issued).isPresent()) {
       certificate.start(tasks);
     }
@@ -108,8 +100,10 @@ final class NodeJoins {
 
   /**
    * Starts the periodic tasks. Admits new nodes from now on, if connections between nodes use TLS.
+   *
+   * @param onJoin called with the address and the name of each admitted node
    */
-  void start(PeriodicTasks tasks, AuditEntries audit) {
+  public void start(PeriodicTasks tasks, BiConsumer<String, String> onJoin) {
     // One thread, because these tasks read and replace the same keys.
     PeriodicTasks keys = tasks.group(Thread.ofVirtual().name("keys"));
     keys.every("secrets-key-reload", INTERVAL, secretsKey::reload);
@@ -129,7 +123,7 @@ final class NodeJoins {
             used.filter(PeerCertificates::issued).map(_ -> authority),
             secretsKey,
             queue::formatLevel,
-            (address, node) -> audit.add("join token", address, "join node", node),
+            onJoin,
             InstantSource.system()));
   }
 }

@@ -1,4 +1,4 @@
-package io.mailraft.node.adapter;
+package io.mailraft.admin.diagnose;
 
 import io.mailraft.admin.document.RuleVersions;
 import io.mailraft.api.link.Explain;
@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
  * that decides: that of the delivery engine, the send permits of this node, and the slots that the
  * control group has allocated.
  */
-final class DeliveryDiagnostics {
+public final class DeliveryDiagnostics {
   /** Most site and source pairs, and most users of connections, that an answer names. */
   private static final int NAMED_MAX = 5;
 
@@ -52,7 +52,7 @@ final class DeliveryDiagnostics {
   /**
    * @param clock wall clock, because the answer contains times, and warm-up limits are per day
    */
-  DeliveryDiagnostics(Queue queue, DeliveryEngine delivery, InstantSource clock) {
+  public DeliveryDiagnostics(Queue queue, DeliveryEngine delivery, InstantSource clock) {
     this.queue = queue;
     this.delivery = delivery;
     this.clock = clock;
@@ -61,7 +61,7 @@ final class DeliveryDiagnostics {
   /**
    * Returns what the delivery waits for on this node; no reasons if this node does not delay it.
    */
-  CompletableFuture<Explained> explain(Explain question) {
+  public CompletableFuture<Explained> explain(Explain question) {
     MessageId id = MessageId.of(question.getId());
     return delivery
         .progress(id.toString(), question.getSeq())

@@ -1,18 +1,14 @@
-package io.mailraft.node.adapter;
+package io.mailraft.policy.hook;
 
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
-import io.mailraft.node.progress.DeliveryWork;
-import io.mailraft.node.progress.IncidentException;
+import io.mailraft.delivery.compute.IncidentException;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryOutcome;
 import io.mailraft.plugin.DeliveryOutcome.Result;
-import io.mailraft.policy.hook.AttemptView;
-import io.mailraft.policy.hook.HookChain;
-import io.mailraft.policy.hook.HookException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.operation.MessageOperations.Action;
@@ -48,7 +44,7 @@ public final class DeliveryHooks implements OutcomeSink {
   private final Predicate<String> isZone;
   private final OutcomeSink outcomes;
   private final Operations operations;
-  private final DeliveryWork work;
+  private final HookWork work;
   private final Semaphore waitingOutcomes = new Semaphore(OUTCOMES_MAX);
 
   /** Operations for claimed deliveries. */
@@ -75,7 +71,7 @@ public final class DeliveryHooks implements OutcomeSink {
       Predicate<String> isZone,
       OutcomeSink outcomes,
       Operations operations,
-      DeliveryWork work) {
+      HookWork work) {
     this.hooks = hooks;
     this.sources = sources;
     this.isZone = isZone;

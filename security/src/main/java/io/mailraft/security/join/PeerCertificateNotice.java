@@ -1,17 +1,17 @@
-package io.mailraft.node;
+package io.mailraft.security.join;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
 /** Notice about a certificate for connections between nodes that must be replaced. */
-final class PeerCertificateNotice {
+public final class PeerCertificateNotice {
   private static final Duration NOTICE = Duration.ofDays(30);
 
   private PeerCertificateNotice() {}
 
   /** Returns the notice; empty if the certificate is valid for long enough. */
-  static Optional<String> of(Instant expires, Instant now) {
+  public static Optional<String> of(Instant expires, Instant now) {
     if (now.plus(NOTICE).isBefore(expires)) {
       return Optional.empty();
     }

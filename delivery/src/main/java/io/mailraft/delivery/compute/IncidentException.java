@@ -1,4 +1,4 @@
-package io.mailraft.node.progress;
+package io.mailraft.delivery.compute;
 
 import java.io.IOException;
 import java.io.Serial;
@@ -10,11 +10,11 @@ import java.io.Serial;
 public final class IncidentException extends IOException {
   @Serial private static final long serialVersionUID = 1L;
 
-  IncidentException(String message) {
+  public IncidentException(String message) {
     super(message);
   }
 
-  IncidentException(String message, Throwable cause) {
+  public IncidentException(String message, Throwable cause) {
     super(message, cause);
   }
 }
