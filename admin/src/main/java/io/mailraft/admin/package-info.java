@@ -9,6 +9,8 @@
  * cluster document ({@code ApplyDocument}, {@code GetDocument}, {@code DocumentHistory}), and
  * changes the deliveries of messages and zones ({@code OrderMessage}, {@code OrderZone}).
  *
+ * <p>{@link io.mailraft.admin.AdminModule} creates and starts the parts of this module.
+ *
  * <h2>Invariants</h2>
  *
  * Only {@code OrderMessage} and {@code OrderZone} change deliveries. A cluster document is

@@ -1,4 +1,8 @@
-/** Results of deliveries for senders: notifications, webhooks, and reports that arrive by mail. */
+/**
+ * Results of deliveries for senders: notifications, webhooks, and reports that arrive by mail.
+ *
+ * <p>{@link io.mailraft.feedback.FeedbackModule} creates and starts the parts of this module.
+ */
 @NullMarked
 package io.mailraft.feedback;
 

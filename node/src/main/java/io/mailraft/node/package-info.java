@@ -3,10 +3,10 @@
  *
  * <h2>Purpose</h2>
  *
- * {@code Main} parses the command line and reads the settings. {@code Node} creates the queue, the
- * delivery engine and the listeners, and starts and stops them in order. {@code
- * QueueDeliveryAdapter} and {@code ZoneAdapter} connect the queue to delivery, because neither
- * module imports the other.
+ * {@code Main} parses the command line and reads the settings. {@code Node} opens the queue, and
+ * creates the delivery engine and one object for each other module, like {@code PolicyModule}. Then
+ * it starts the queue with their callbacks. It starts and stops all parts in a fixed order. The
+ * package {@code adapter} connects the queue to delivery, because neither module imports the other.
  *
  * <h2>Invariants</h2>
  *
@@ -31,7 +31,7 @@
  *
  * <h2>Known limits</h2>
  *
- * The settings file of a node is read once, at the start.
+ * Most changes of the settings file need a restart ({@code SettingsFollower}).
  */
 @NullMarked
 package io.mailraft.node;

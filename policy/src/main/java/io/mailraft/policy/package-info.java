@@ -1,6 +1,8 @@
 /**
  * Decisions about mail and changes of it: hooks, content checks, rewriting and the suppression
  * list.
+ *
+ * <p>{@link io.mailraft.policy.PolicyModule} creates and starts the parts of this module.
  */
 @NullMarked
 package io.mailraft.policy;

@@ -1,4 +1,8 @@
-/** Authentication of clients, secrets, DKIM keys, and the admission of nodes. */
+/**
+ * Authentication of clients, secrets, DKIM keys, and the admission of nodes.
+ *
+ * <p>{@link io.mailraft.security.SecurityModule} creates and starts the parts of this module.
+ */
 @NullMarked
 package io.mailraft.security;
 

@@ -19,6 +19,7 @@ import io.mailraft.ingress.submission.InvalidContentException;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
@@ -143,12 +144,13 @@ public final class RewritingRpc {
             listener,
             true,
             false,
-            "",
-            result,
-            router::route,
-            InstantSource.system(),
-            heap,
-            () -> hooks.apply(document, forwarding));
+            new SubmissionPath(
+                "",
+                result,
+                router::route,
+                InstantSource.system(),
+                heap,
+                () -> hooks.apply(document, forwarding)));
     // Files often have the line ends of the system.
     byte[] content =
         request

@@ -10,6 +10,7 @@ import io.mailraft.ingress.submission.InvalidContentException;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
@@ -101,7 +102,11 @@ public final class TestMessages {
     boolean smtpUtf8 = from.needsUtf8() || to.needsUtf8();
     SubmissionContext context =
         new SubmissionContext(
-            LISTENER, limits, true, false, node, uploads, rules::route, clock, heap, hooks);
+            LISTENER,
+            limits,
+            true,
+            false,
+            new SubmissionPath(node, uploads, rules::route, clock, heap, hooks));
     SubmissionOptions options = new SubmissionOptions(List.of(), "", 0, 0, zone, Optional.empty());
     SenderRights rights =
         account

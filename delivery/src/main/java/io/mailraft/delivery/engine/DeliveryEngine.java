@@ -5,25 +5,20 @@ import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.ClaimProgress;
 import io.mailraft.delivery.ClusterListeners;
 import io.mailraft.delivery.ConnectionUsage;
 import io.mailraft.delivery.ContentConverter;
 import io.mailraft.delivery.DeliverySettings;
 import io.mailraft.delivery.DomainStatus;
-import io.mailraft.delivery.LeaseCheck;
-import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
-import io.mailraft.delivery.SendPermits;
 import io.mailraft.delivery.SiteReport;
 import io.mailraft.delivery.SiteStatus;
 import io.mailraft.delivery.SuspensionCheck;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -122,23 +117,15 @@ public final class DeliveryEngine implements AutoCloseable {
   /**
    * Starts without zones, see {@link #zones}.
    *
-   * @param permits source of the right to send, for zones and sites with a rate
-   * @param demand receives how many claims the engine can use
-   * @param refusals receives the refusals of remote hosts
    * @throws IllegalStateException if the JDK lacks TLS
    */
   public DeliveryEngine(
       DeliverySettings settings,
-      MessageContentReader contents,
+      QueueConnection queue,
       ContentConverter converter,
-      LeaseCheck lease,
-      OutcomeSink outcomes,
-      SendPermits permits,
-      ClaimDemandListener demand,
       ReplyClassifier classifier,
-      RefusalListener refusals,
       MeterRegistry registry) {
-    this.outcomes = outcomes;
+    this.outcomes = queue.outcomes();
     this.loops =
         new MultiThreadIoEventLoopGroup(
             Math.clamp(Runtime.getRuntime().availableProcessors(), 1, LOOPS_MAX),
@@ -176,22 +163,22 @@ public final class DeliveryEngine implements AutoCloseable {
                 classifier,
                 tracer),
             new SmtpTransaction.Context(
-                contents,
+                queue.contents(),
                 converter,
-                lease,
+                queue.lease(),
                 new ReceivedHeader(settings.helo()),
                 new LearnedLimits(),
                 settings.returnPaths()),
             new OutcomeRecorder(outcomes, metrics, classifier),
             metrics,
             loops,
-            new SendPermitQueues(permits, loops),
+            new SendPermitQueues(queue.permits(), loops),
             new ConnectionLimits(loops),
             new SourceHealthCache(),
             new LimitedDomainMemory(),
-            demand,
+            queue.demand(),
             classifier,
-            refusals,
+            queue.refusals(),
             settings.delivery().receivers(),
             settings.helo());
   }

@@ -361,16 +361,17 @@ final class ZoneConnections {
     ConnectionAttempt attempt =
         new ConnectionAttempt(
             resources.connectionContext(),
-            site.route(),
-            site.settings(),
+            new ConnectionAttempt.Target(
+                site.route(),
+                site.settings(),
+                new ConnectionAttempt.ExcludedHosts(
+                    site.refusedBy(), scheduler.stalled().avoided(scheduler.connectionsMax())),
+                sites.plan().config().pool().ipv6(),
+                protection.tls(),
+                !first.isFirstAttempt() && site.encrypted == 0),
             siteSource.source(),
-            sites.plan().config().pool().ipv6(),
             resources.loops().next(),
             alone,
-            !first.isFirstAttempt() && site.encrypted == 0,
-            protection.tls(),
-            new ConnectionAttempt.ExcludedHosts(
-                site.refusedBy(), scheduler.stalled().avoided(scheduler.connectionsMax())),
             () -> !stopping && planner.alive(first),
             listener.attemptListener(opening));
     opening.attempt = Optional.of(attempt);

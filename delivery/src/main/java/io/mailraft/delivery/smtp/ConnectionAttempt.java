@@ -213,41 +213,50 @@ public final class ConnectionAttempt implements HostExchange {
   private boolean allPermanent = true;
 
   /**
-   * Creates an attempt, which begins with {@link #start}.
+   * What an attempt connects to, and how.
    *
    * @param settings timeouts of the connection
-   * @param remember whether a failed host is cached as dead; false while other connections to the
-   *     site are open
+   * @param ipv6 whether the attempt uses IPv6 addresses
    * @param clearText whether clear text is allowed after TLS has failed with every host, unless the
    *     TLS policy forbids it
    * @param tls level of TLS that the operator has configured
+   */
+  public record Target(
+      Route.ToSite site,
+      ReceiverSettings settings,
+      ExcludedHosts excluded,
+      ZonePool.Ipv6 ipv6,
+      TlsLevel tls,
+      boolean clearText) {}
+
+  /**
+   * Creates an attempt, which begins with {@link #start}.
+   *
+   * @param remember whether a failed host is cached as dead; false while other connections to the
+   *     site are open
    * @param allowed checked before each connection is opened (I5)
    */
   public ConnectionAttempt(
       Context context,
-      Route.ToSite site,
-      ReceiverSettings settings,
+      Target target,
       Source source,
-      ZonePool.Ipv6 ipv6,
       EventLoop loop,
       boolean remember,
-      boolean clearText,
-      TlsLevel tls,
-      ExcludedHosts excluded,
       BooleanSupplier allowed,
       Listener listener) {
     this.context = context;
-    this.site = site;
+    this.site = target.site();
     this.siteName = site.siteName();
-    this.settings = settings;
+    this.settings = target.settings();
     this.source = source;
-    this.ipv6 = ipv6;
+    this.ipv6 = target.ipv6();
     this.progress = new Progress(site.hosts().getFirst().name(), false, System.nanoTime());
     this.loop = loop;
     this.remember = remember;
-    this.clearText = clearText;
-    this.security = new HostSecurity.Resolver(context.tlsPolicies(), context.secrets(), site, tls);
-    this.excluded = excluded;
+    this.clearText = target.clearText();
+    this.security =
+        new HostSecurity.Resolver(context.tlsPolicies(), context.secrets(), site, target.tls());
+    this.excluded = target.excluded();
     this.allowed = allowed;
     this.alternative = site.hosts().size() > 1;
     this.listener = listener;
@@ -745,11 +754,8 @@ public final class ConnectionAttempt implements HostExchange {
             channel,
             decoder,
             source,
-            remote,
-            name,
-            settings,
+            new SmtpConnection.Peer(remote, name, settings, policy),
             new AttemptTimer(System::nanoTime, begunNanos),
-            policy,
             context.classifier(),
             context.tracer());
     tlsFailure.ifPresent(connection::tlsFailure);

@@ -72,25 +72,26 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private long timerNanos;
   private io.netty.util.concurrent.@Nullable Future<?> timer;
 
+  /** Host at the other end, with the settings and the TLS policy that apply to it. */
+  record Peer(
+      InetSocketAddress address, String name, ReceiverSettings settings, TlsPolicy tlsPolicy) {}
+
   SmtpConnection(
       Channel channel,
       ReplyDecoder decoder,
       Source origin,
-      InetSocketAddress remote,
-      String hostName,
-      ReceiverSettings settings,
+      Peer peer,
       AttemptTimer attemptTimer,
-      TlsPolicy tlsPolicy,
       ReplyClassifier classifier,
       ConversationTracer tracer) {
     this.tracer = tracer;
     this.classifier = classifier;
-    this.tlsPolicy = tlsPolicy;
+    this.tlsPolicy = peer.tlsPolicy();
     this.channel = channel;
     this.decoder = decoder;
-    this.remote = remote;
-    this.hostName = hostName;
-    this.settings = settings;
+    this.remote = peer.address();
+    this.hostName = peer.name();
+    this.settings = peer.settings();
     InetSocketAddress local = (InetSocketAddress) channel.localAddress();
     this.localAddress = local.getAddress().getHostAddress();
     this.source = origin.recordedAs(localAddress);

@@ -82,14 +82,15 @@ public final class DeliveryBench {
     try (DeliveryEngine engine =
         new DeliveryEngine(
             settings,
-            id -> new OneChunk(body),
+            new QueueConnection(
+                id -> new OneChunk(body),
+                epoch -> true,
+                outcomes,
+                SendPermits.NONE,
+                new RecordedDemand(),
+                RefusalListener.NONE),
             ContentConverter.NONE,
-            epoch -> true,
-            outcomes,
-            SendPermits.NONE,
-            new RecordedDemand(),
             new RuleClassifier(),
-            RefusalListener.NONE,
             new SimpleMeterRegistry())) {
       engine.zones(
           Map.of(

@@ -18,6 +18,7 @@ import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
@@ -219,12 +220,13 @@ public final class NotificationSender implements AutoCloseable {
             limits,
             true,
             false,
-            config.node().id(),
-            new NotificationUploads(
-                notifications, notification, unsignedReason(notification, envelope, identity)),
-            zones,
-            clock,
-            heap);
+            new SubmissionPath(
+                config.node().id(),
+                new NotificationUploads(
+                    notifications, notification, unsignedReason(notification, envelope, identity)),
+                zones,
+                clock,
+                heap));
 
     try (HeapReservation share = heap.share(LISTENER);
         IncomingMessage message =

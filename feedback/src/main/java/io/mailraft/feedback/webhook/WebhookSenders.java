@@ -142,7 +142,7 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
     senders.values().forEach(WebhookSender::onChange);
   }
 
-  /** Starts to stop all senders. Does not wait. Stop the periodic tasks first. */
+  /** Starts to stop all senders. Does not wait. */
   public void stop() {
     senders.values().forEach(WebhookSender::stop);
   }

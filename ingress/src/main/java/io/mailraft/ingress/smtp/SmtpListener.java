@@ -3,22 +3,17 @@ package io.mailraft.ingress.smtp;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.ingress.submission.SubmissionContext;
-import io.mailraft.ingress.submission.ZoneChooser;
-import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.policy.access.ListenerSecurity;
-import io.mailraft.policy.hook.HookChain;
-import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.auth.ClientConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,40 +48,21 @@ public final class SmtpListener implements AutoCloseable {
    * Creates a listener. The address is bound by {@link #start}.
    *
    * @param config settings
-   * @param uploads queue for accepted messages
-   * @param zones chooses the zones of recipients
    * @param domains returns the domain of a recipient
-   * @param node name of this node
-   * @param clock clock for Date fields and the time of acceptance
    * @param events receives events for metrics
    * @param security authentication, certificate and message hook
-   * @param heap memory budget for messages that are being received
    * @param connectionsMax connection limit of this listener by the size of the heap
    */
   public SmtpListener(
       SmtpConfig config,
-      MessageSubmission uploads,
-      ZoneChooser zones,
+      SubmissionPath path,
       RecipientDomains domains,
-      String node,
-      InstantSource clock,
       SmtpEvents events,
       ListenerSecurity security,
-      HeapBudget heap,
-      Supplier<HookChain> hooks,
       int connectionsMax) {
     SubmissionContext submissionContext =
         new SubmissionContext(
-            config.name(),
-            config,
-            config.hideClientAddress(),
-            config.scheduleByDate(),
-            node,
-            uploads,
-            zones,
-            clock,
-            heap,
-            hooks);
+            config.name(), config, config.hideClientAddress(), config.scheduleByDate(), path);
     this.context =
         new ListenerContext(
             config, submissionContext, domains, events, security, new RefusalLines(config.name()));

@@ -10,7 +10,6 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.submit.MessageSubmission;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Objects and limits that all submissions of one listener share. Thread-safe. */
@@ -19,12 +18,7 @@ public final class SubmissionContext {
   private final SmtpConfig limits;
   private final boolean hideClientAddress;
   private final boolean scheduleByDate;
-  private final String node;
-  private final MessageSubmission uploads;
-  private final ZoneChooser zones;
-  private final InstantSource clock;
-  private final HeapBudget heap;
-  private final Supplier<HookChain> hooks;
+  private final SubmissionPath path;
   private final IdempotencyLocks idempotencyLocks = new IdempotencyLocks();
 
   /**
@@ -32,63 +26,23 @@ public final class SubmissionContext {
    * @param limits size limits of messages
    * @param hideClientAddress whether the Received header omits address and names of the client
    * @param scheduleByDate whether a message with a Date in the future is sent at that time
-   * @param node name of this node
-   * @param uploads queue for messages
-   * @param zones chooses the zones of recipients
-   * @param clock clock for Date fields and the time of acceptance
-   * @param heap memory budget for messages that are being received
-   * @param hooks returns the current hooks, which the caller closes
    */
   public SubmissionContext(
       String listener,
       SmtpConfig limits,
       boolean hideClientAddress,
       boolean scheduleByDate,
-      String node,
-      MessageSubmission uploads,
-      ZoneChooser zones,
-      InstantSource clock,
-      HeapBudget heap,
-      Supplier<HookChain> hooks) {
+      SubmissionPath path) {
     this.listener = listener;
     this.limits = limits;
     this.hideClientAddress = hideClientAddress;
     this.scheduleByDate = scheduleByDate;
-    this.node = node;
-    this.uploads = uploads;
-    this.zones = zones;
-    this.clock = clock;
-    this.heap = heap;
-    this.hooks = hooks;
-  }
-
-  /** Creates a context without hooks, for messages of the node itself. */
-  public SubmissionContext(
-      String listener,
-      SmtpConfig limits,
-      boolean hideClientAddress,
-      boolean scheduleByDate,
-      String node,
-      MessageSubmission uploads,
-      ZoneChooser zones,
-      InstantSource clock,
-      HeapBudget heap) {
-    this(
-        listener,
-        limits,
-        hideClientAddress,
-        scheduleByDate,
-        node,
-        uploads,
-        zones,
-        clock,
-        heap,
-        () -> HookChain.NONE);
+    this.path = path;
   }
 
   /** Returns the current hooks. The caller closes them after the last call. */
   public HookChain hooks() {
-    return hooks.get();
+    return path.hooks().get();
   }
 
   /** Returns the size limits of messages. */
@@ -98,14 +52,14 @@ public final class SubmissionContext {
 
   /** Returns the clock for Date fields and the time of acceptance. */
   public InstantSource clock() {
-    return clock;
+    return path.clock();
   }
 
   /**
    * Returns the memory budget for header sections, recipients and requests that are being received.
    */
   public HeapBudget heap() {
-    return heap;
+    return path.heap();
   }
 
   /**
@@ -114,7 +68,7 @@ public final class SubmissionContext {
    * @throws QueueException with the reason {@code SUSPENDED} if the client's account is suspended
    */
   public void checkAccount(ClientInfo client) throws QueueException {
-    uploads.checkAccount(MessageOwner.userName(client.user()));
+    path.uploads().checkAccount(MessageOwner.userName(client.user()));
   }
 
   /**
@@ -126,7 +80,7 @@ public final class SubmissionContext {
    */
   public Optional<MessageId> known(SubmissionOptions options) throws QueueException {
     return options.key().isPresent()
-        ? uploads.findByIdempotencyKey(options.key().get())
+        ? path.uploads().findByIdempotencyKey(options.key().get())
         : Optional.empty();
   }
 
@@ -137,7 +91,7 @@ public final class SubmissionContext {
    * @param automatic whether the message was sent by a program, which a delay does not concern
    */
   String conditions(boolean automatic) {
-    return uploads.notificationReasons().stream()
+    return path.uploads().notificationReasons().stream()
         .filter(reason -> !automatic || reason == NotificationSettings.Reason.FAILURE)
         .map(Enum::name)
         .collect(Collectors.joining(","));
@@ -156,15 +110,15 @@ public final class SubmissionContext {
   }
 
   String node() {
-    return node;
+    return path.node();
   }
 
   MessageSubmission uploads() {
-    return uploads;
+    return path.uploads();
   }
 
   ZoneChooser zones() {
-    return zones;
+    return path.zones();
   }
 
   IdempotencyLocks idempotencyLocks() {

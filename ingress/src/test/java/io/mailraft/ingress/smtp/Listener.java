@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.RoutingRule;
@@ -58,15 +59,11 @@ final class Listener implements AutoCloseable {
     SmtpListener opened =
         new SmtpListener(
             settings.config(),
-            uploads,
-            zones,
+            new SubmissionPath(
+                "n1", uploads, zones, InstantSource.fixed(NOW), settings.heap, settings.hooks),
             Listener::domain,
-            "n1",
-            InstantSource.fixed(NOW),
             events,
             settings.security,
-            settings.heap,
-            settings.hooks,
             settings.connectionsThatFitHeap);
     opened.start(tasks);
     return opened;

@@ -1,6 +1,7 @@
 package io.mailraft.ingress.smtp;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.access.ListenerSecurity;
 import io.mailraft.policy.hook.HookChain;
@@ -23,15 +24,16 @@ final class LoadTarget {
     try (SmtpListener door =
         new SmtpListener(
             settings.config(),
-            new MemoryUploads(false),
-            submission -> domain -> Listener.zone("default"),
+            new SubmissionPath(
+                "n1",
+                new MemoryUploads(false),
+                submission -> domain -> Listener.zone("default"),
+                InstantSource.system(),
+                HeapBudget.ofHeap(),
+                () -> HookChain.NONE),
             recipient -> Optional.of(recipient.substring(recipient.lastIndexOf('@') + 1)),
-            "n1",
-            InstantSource.system(),
             new RecordedEvents(false),
             ListenerSecurity.NONE,
-            HeapBudget.ofHeap(),
-            () -> HookChain.NONE,
             Integer.MAX_VALUE)) {
       door.start(new PeriodicTasks());
       Thread.currentThread().join();

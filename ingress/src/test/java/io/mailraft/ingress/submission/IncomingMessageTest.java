@@ -76,11 +76,13 @@ class IncomingMessageTest {
           LIMITS,
           false,
           false,
-          "n1",
-          uploads,
-          submission -> domain -> new ZoneDecision("default", RoutingRule.DEFAULT, "", List.of()),
-          InstantSource.fixed(Instant.EPOCH),
-          heap);
+          new SubmissionPath(
+              "n1",
+              uploads,
+              submission ->
+                  domain -> new ZoneDecision("default", RoutingRule.DEFAULT, "", List.of()),
+              InstantSource.fixed(Instant.EPOCH),
+              heap));
 
   /** Queue with a quota of one message, which stores each idempotency key once. */
   private static final class OneCharge implements MessageSubmission {

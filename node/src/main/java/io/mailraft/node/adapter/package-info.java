@@ -1,4 +1,4 @@
-/** Implementations of the interfaces of the module delivery, with the queue and the hooks. */
+/** Implementations of the interfaces of the module delivery, with the queue. */
 @NullMarked
 package io.mailraft.node.adapter;
 

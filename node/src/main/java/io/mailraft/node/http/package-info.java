@@ -5,10 +5,9 @@
  *
  * {@link io.mailraft.node.http.HttpServers} opens the HTTP listener ({@code HttpListener}) and the
  * admin listener ({@code AdminListener}), both with Armeria. The HTTP listener serves {@code
- * /healthz}, {@code /readyz} and {@code /metrics} itself. {@link io.mailraft.node.http.HttpApi}
- * registers all other calls: {@link io.mailraft.node.http.zonemta} and {@link
- * io.mailraft.node.http.v1}. {@code JsonErrorHandler} gives errors of the server the same format as
- * errors of the calls.
+ * /healthz}, {@code /readyz} and {@code /metrics} itself. The modules {@code ingress}, {@code
+ * feedback} and {@code admin} register all other calls. {@code JsonErrorHandler} gives errors of
+ * the server the same format as errors of the calls.
  *
  * <h2>Invariants</h2>
  *

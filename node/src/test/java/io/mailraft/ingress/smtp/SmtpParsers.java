@@ -8,6 +8,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.ingress.smtp.socket.ProxyHeader;
 import io.mailraft.ingress.smtp.socket.SmtpChannel;
 import io.mailraft.ingress.submission.SubmissionContext;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.policy.access.ListenerSecurity;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
@@ -110,12 +111,13 @@ public final class SmtpParsers {
         config,
         false,
         true,
-        "n1",
-        new MemoryUploads(false),
-        _ -> _ -> Listener.zone("default"),
-        InstantSource.fixed(Listener.NOW),
-        settings.heap,
-        settings.hooks);
+        new SubmissionPath(
+            "n1",
+            new MemoryUploads(false),
+            _ -> _ -> Listener.zone("default"),
+            InstantSource.fixed(Listener.NOW),
+            settings.heap,
+            settings.hooks));
   }
 
   private static SmtpChannel channel(Socket socket, byte[] input, OutputStream replies) {

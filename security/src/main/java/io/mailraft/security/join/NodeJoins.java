@@ -12,6 +12,7 @@ import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -73,6 +74,18 @@ public final class NodeJoins {
 
   public KeyRotations rotations() {
     return rotations;
+  }
+
+  /** Returns a notice if the certificate for connections to other nodes must be replaced. */
+  public Optional<String> certificateNotice() {
+    // The wall clock, because other nodes check the certificate by theirs.
+    Instant now = Instant.now();
+    return queue
+        .peerCertificates()
+        .flatMap(
+            certificates ->
+                PeerCertificateNotice.of(
+                    certificates.certificate().getNotAfter().toInstant(), now));
   }
 
   /** Returns the address on which this node listens for other nodes after its next start. */

@@ -5,13 +5,13 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** Notice about a certificate for connections between nodes that must be replaced. */
-public final class PeerCertificateNotice {
+final class PeerCertificateNotice {
   private static final Duration NOTICE = Duration.ofDays(30);
 
   private PeerCertificateNotice() {}
 
   /** Returns the notice; empty if the certificate is valid for long enough. */
-  public static Optional<String> of(Instant expires, Instant now) {
+  static Optional<String> of(Instant expires, Instant now) {
     if (now.plus(NOTICE).isBefore(expires)) {
       return Optional.empty();
     }

@@ -33,6 +33,7 @@ import io.mailraft.delivery.SendPermits;
 import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.DeliveryEngine;
+import io.mailraft.delivery.engine.QueueConnection;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.tls.Authorities;
@@ -91,14 +92,15 @@ public final class Rig implements AutoCloseable {
     engine =
         new DeliveryEngine(
             setup.settings(),
-            setup.contents.orElse(this::open),
+            new QueueConnection(
+                setup.contents.orElse(this::open),
+                epoch -> lease.alive(epoch),
+                sink,
+                setup.permits,
+                demand,
+                refusals::add),
             setup.converter,
-            epoch -> lease.alive(epoch),
-            sink,
-            setup.permits,
-            demand,
             classifier,
-            refusals::add,
             registry);
     setup.feeder.ifPresent(feeder -> feeder.feeds(engine::offer));
     plan = setup.plan();

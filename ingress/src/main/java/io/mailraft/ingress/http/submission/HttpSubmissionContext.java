@@ -7,12 +7,10 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
-import io.mailraft.ingress.submission.ZoneChooser;
+import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.access.AccessControl;
-import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.MessageHook;
-import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.account.ReservedDomains;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -41,26 +39,14 @@ public record HttpSubmissionContext(
 
   /** Creates the context of a node. */
   public static HttpSubmissionContext of(
-      MailraftConfig config,
-      MessageSubmission uploads,
-      ZoneChooser zones,
-      InstantSource clock,
-      HeapBudget heap,
-      Supplier<HookChain> hooks,
-      AccessControl access,
-      HttpAcceptMetrics metrics) {
+      MailraftConfig config, SubmissionPath path, AccessControl access, HttpAcceptMetrics metrics) {
     return new HttpSubmissionContext(
         new SubmissionContext(
             LISTENER,
             config.smtp().getFirst(),
             config.http().hideClientAddress(),
             config.http().scheduleByDate(),
-            config.node().id(),
-            uploads,
-            zones,
-            clock,
-            heap,
-            hooks),
+            path),
         config.http(),
         access.authenticator()::reservedDomains,
         access.hook(),

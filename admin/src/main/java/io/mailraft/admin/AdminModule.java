@@ -1,0 +1,203 @@
+package io.mailraft.admin;
+
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.admin.audit.AuditEntries;
+import io.mailraft.admin.check.DeliveryProbes;
+import io.mailraft.admin.check.DomainCheck;
+import io.mailraft.admin.check.DomainMonitor;
+import io.mailraft.admin.check.HeloNames;
+import io.mailraft.admin.check.ObservedSubmissions;
+import io.mailraft.admin.check.RecipientProbe;
+import io.mailraft.admin.document.ClusterNotices;
+import io.mailraft.admin.document.RewritingRpc;
+import io.mailraft.admin.http.AdminJsonApi;
+import io.mailraft.admin.http.DomainCheckEndpoint;
+import io.mailraft.admin.traffic.TestMessages;
+import io.mailraft.admin.traffic.TrafficService;
+import io.mailraft.config.problem.Setting;
+import io.mailraft.delivery.engine.DeliveryEngine;
+import io.mailraft.feedback.FeedbackModule;
+import io.mailraft.feedback.webhook.WebhookControl;
+import io.mailraft.ingress.HttpApi;
+import io.mailraft.ingress.http.SessionCalls;
+import io.mailraft.policy.NodeContext;
+import io.mailraft.policy.PolicyModule;
+import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.security.SecurityModule;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Creates and starts the admin API, the web console and the checks of sender domains. */
+public final class AdminModule {
+  private final NodeContext context;
+  private final Queue queue;
+  private final SecurityModule security;
+  private final PolicyModule policy;
+  private final WebhookControl webhooks;
+  private final DeliveryEngine delivery;
+  private final String version;
+  private final Optional<String> optionNotice;
+  private final AuditEntries audit;
+  private final RecipientProbe recipientProbe;
+  private final DomainCheck domainCheck;
+  private final DomainMonitor domainMonitor;
+  private final ClusterNotices clusterNotices;
+
+  /**
+   * Creates the parts that the services share.
+   *
+   * @param probes receives the outcomes of the delivery engine
+   * @param version version of this build
+   * @param optionNotice notice for {@code mailraft status} about an option of the node's command
+   *     line
+   */
+  public AdminModule(
+      NodeContext context,
+      SecurityModule security,
+      PolicyModule policy,
+      FeedbackModule feedback,
+      DeliveryEngine delivery,
+      DeliveryProbes probes,
+      String version,
+      Optional<String> optionNotice) {
+    this.context = context;
+    this.queue = context.queue();
+    this.security = security;
+    this.policy = policy;
+    this.webhooks = feedback.webhookControl();
+    this.delivery = delivery;
+    this.version = version;
+    this.optionNotice = optionNotice;
+    this.audit = new AuditEntries(queue.entries(), InstantSource.system(), context.node());
+    this.recipientProbe =
+        new RecipientProbe(context.node(), probes, delivery, queue, context.router());
+    HeloNames heloNames = new HeloNames(context.node(), context.helo(), queue.entries());
+    this.domainCheck =
+        DomainCheck.of(delivery.dns(), queue, context.router(), heloNames, security.dkimKeys());
+    this.domainMonitor =
+        new DomainMonitor(domainCheck, heloNames, queue, context.clock(), context.metrics());
+    this.clusterNotices = new ClusterNotices(version, queue);
+  }
+
+  /** Returns the audit log. */
+  public AuditEntries audit() {
+    return audit;
+  }
+
+  /** Returns uploads whose sender domains are checked daily. */
+  public MessageSubmission observe(MessageSubmission uploads) {
+    return new ObservedSubmissions(uploads, domainMonitor::onUse);
+  }
+
+  /**
+   * Creates the services of the admin API.
+   *
+   * @param settings returns the settings of the node that are in force
+   * @param uploads uploads of test messages
+   */
+  public AdminServices createServices(Supplier<List<Setting>> settings, MessageSubmission uploads) {
+    BackupService backups =
+        new BackupService(context.config(), queue, security.secretsKey(), context.clock(), version);
+    TrafficService traffic =
+        new TrafficService(
+            queue,
+            delivery,
+            context.router(),
+            webhooks,
+            domainMonitor,
+            this::noticesWithoutWebhooks,
+            new TestMessages(
+                context.config(),
+                uploads,
+                context.router(),
+                policy.hooks()::acquire,
+                policy.access(),
+                context.clock()),
+            InstantSource.system());
+    return new AdminServices(
+        List.of(
+            new AdminService(
+                context.config(),
+                settings,
+                this::notices,
+                clusterNotices,
+                version,
+                queue,
+                context.router(),
+                policy.access()::trustsRouting,
+                delivery::route,
+                delivery.dns()::dnssec,
+                domainCheck,
+                recipientProbe,
+                security.secrets(),
+                context.replies(),
+                rewritingTrial()),
+            new QueueAdminService(queue, InstantSource.system()),
+            new NodeService(
+                queue.drains(),
+                queue.members(),
+                security.joins().tokens(),
+                security.joins().rotations()),
+            new KeysService(security.secrets(), security.dkimKeys()),
+            backups,
+            new SuppressionService(policy.suppressionList()),
+            traffic,
+            new WebhookService(webhooks, queue, InstantSource.system()),
+            new AccountService(
+                policy.access().accounts(), policy.access().sessions(), audit, context.config())),
+        audit);
+  }
+
+  private RewritingRpc rewritingTrial() {
+    return new RewritingRpc(
+        context.config().smtp().getFirst(),
+        queue::settings,
+        policy.hooks()::rewriting,
+        document -> SrsSenders.of(document, security.secrets(), InstantSource.system()));
+  }
+
+  private List<String> notices() {
+    List<String> notices = new ArrayList<>(nodeNotices().reversed());
+    notices.addAll(webhooks.problems());
+    return notices;
+  }
+
+  private List<String> noticesWithoutWebhooks() {
+    List<String> notices = new ArrayList<>(clusterNotices.list());
+    notices.addAll(nodeNotices());
+    return notices;
+  }
+
+  private List<String> nodeNotices() {
+    return Stream.of(
+            security.joins().rotations().notice(),
+            security.joins().certificateNotice(),
+            optionNotice)
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  /** Registers the calls of this module and of the ingress with the server of the HTTP listener. */
+  public void register(ServerBuilder server, HttpApi api, AdminServices services) {
+    AdminJsonApi json =
+        new AdminJsonApi(services.forAccounts(), api.shared().context().heap(), api.liveStreams());
+    json.register(server);
+    api.register(server, json.openApi()::addTo);
+    DomainCheckEndpoint.register(server, api.shared(), domainCheck);
+    new SessionCalls(
+            policy.access().sessions(),
+            (account, address) -> audit.add(account, address, "begin session", account))
+        .register(server);
+  }
+
+  /** Starts the daily checks of sender domains. The node must have joined its cluster. */
+  public void start() {
+    domainMonitor.start(context.tasks());
+  }
+}

@@ -1,0 +1,166 @@
+package io.mailraft.feedback;
+
+import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.rewriting.SrsSettings;
+import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.delivery.tls.Authorities;
+import io.mailraft.feedback.notification.NotificationSender;
+import io.mailraft.feedback.quota.QuotaMonitor;
+import io.mailraft.feedback.report.ComplaintEndpoint;
+import io.mailraft.feedback.report.ReportProcessor;
+import io.mailraft.feedback.report.ReportRecipients;
+import io.mailraft.feedback.report.ReportRecorder;
+import io.mailraft.feedback.report.ReportSubmission;
+import io.mailraft.feedback.report.SignedReturnPaths;
+import io.mailraft.feedback.webhook.WebhookClient;
+import io.mailraft.feedback.webhook.WebhookControl;
+import io.mailraft.feedback.webhook.WebhookSenders;
+import io.mailraft.ingress.HttpApi;
+import io.mailraft.ingress.IngressModule;
+import io.mailraft.policy.NodeContext;
+import io.mailraft.policy.PolicyModule;
+import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.security.SecurityModule;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/** Creates, starts and stops the parts of a node that report the results of mail to its senders. */
+public final class FeedbackModule implements AutoCloseable {
+  private final NodeContext context;
+  private final SignedReturnPaths returnPaths;
+  private final SrsSenders forwardedSenders;
+  private final WebhookSenders webhooks;
+  private final WebhookControl webhookControl;
+  private final QuotaMonitor quotaMonitor;
+  private final NotificationSender notifications;
+  private final ReportRecorder reports;
+
+  /**
+   * Creates the parts.
+   *
+   * @param returnPaths return paths that delivery uses; this module starts their task
+   * @throws IOException if the file {@code delivery.authorities} cannot be used
+   */
+  public FeedbackModule(
+      NodeContext context,
+      SecurityModule security,
+      PolicyModule policy,
+      SignedReturnPaths returnPaths,
+      DnsResolver dns)
+      throws IOException {
+    this.context = context;
+    this.returnPaths = returnPaths;
+    this.forwardedSenders = policy.forwardedSenders();
+    Queue queue = context.queue();
+    InstantSource clock = context.clock();
+    WebhookClient client =
+        new WebhookClient(
+            dns,
+            security.secrets()::get,
+            Authorities.load(context.config().delivery().authorities()),
+            clock);
+    this.webhooks = new WebhookSenders(queue, client, clock, context.metrics());
+    this.webhookControl = new WebhookControl(queue, client, clock);
+    this.quotaMonitor = new QuotaMonitor(queue, clock);
+    this.notifications =
+        new NotificationSender(
+            queue,
+            context.config(),
+            submission -> context.router().get().route(submission),
+            forwardedSenders::isForwarded,
+            policy.access().authenticator()::reservedDomains,
+            clock,
+            context.metrics());
+    this.reports = new ReportRecorder(queue, context.replies(), policy.automaticSuppression());
+  }
+
+  /**
+   * Adds the SMTP listener for bounces and complaints, if the settings have one.
+   *
+   * @param uploads uploads of the reports that are forwarded
+   * @throws IOException if the certificate of the listener cannot be used
+   */
+  public void addReportListener(IngressModule ingress, MessageSubmission uploads)
+      throws IOException {
+    Optional<SmtpConfig> listener = context.config().reportListener();
+    if (listener.isPresent()) {
+      ReportProcessor processor =
+          new ReportProcessor(
+              this::reportSettings,
+              returnPaths,
+              forwardedSenders,
+              context.queue(),
+              reports,
+              context.router());
+      ingress.addReportListener(
+          listener.get(),
+          new ReportSubmission(uploads, processor),
+          new ReportRecipients(
+              this::reportSettings, returnPaths, forwardedSenders, listener.get().postmaster()));
+    }
+  }
+
+  private Optional<ReportSettings> reportSettings() {
+    return context
+        .queue()
+        .settings()
+        .flatMap(document -> document.reports().or(() -> srsDomain(document)));
+  }
+
+  /** Each domain that receives mail needs a postmaster (RFC 5321 4.5.1), also the one of SRS. */
+  private Optional<ReportSettings> srsDomain(ClusterDocumentSettings document) {
+    String postmaster =
+        document
+            .notifications()
+            .postmaster()
+            .orElseGet(() -> context.config().smtp().getFirst().postmaster());
+    return document
+        .rewriting()
+        .srs()
+        .map(SrsSettings::domain)
+        .filter(domain -> !postmaster.endsWith("@" + domain))
+        .map(domain -> new ReportSettings(domain, postmaster, List.of(), false));
+  }
+
+  /** Registers the HTTP call for complaints with a server. */
+  public void register(ServerBuilder server, HttpApi api) {
+    ComplaintEndpoint.register(server, api.shared(), reports);
+  }
+
+  /** Returns the commands of operators for webhooks. */
+  public WebhookControl webhookControl() {
+    return webhookControl;
+  }
+
+  /** Reads the key of return paths. Call after the node has joined, and before it accepts mail. */
+  public void startReturnPaths() {
+    returnPaths.start(context.tasks());
+  }
+
+  /** Starts webhooks, events about quotas, and notifications. The node must have joined. */
+  public void start() {
+    webhooks.start(context.tasks());
+    quotaMonitor.start();
+    notifications.start(context.tasks());
+  }
+
+  /** Begins to stop all parts. Does not wait. */
+  public void stop() {
+    notifications.close();
+    webhooks.stop();
+    quotaMonitor.close();
+  }
+
+  /** Waits for the requests of webhooks; see {@link WebhookSenders#close}. */
+  @Override
+  public void close() {
+    webhooks.close();
+  }
+}

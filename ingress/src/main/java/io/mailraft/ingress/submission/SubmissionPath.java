@@ -1,0 +1,36 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.queue.submit.MessageSubmission;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+
+/**
+ * Path of a message from a listener through the hooks and the router to the queue. Several
+ * listeners can share it.
+ *
+ * @param node name of this node
+ * @param uploads queue for messages
+ * @param zones chooses the zones of recipients
+ * @param clock clock for Date fields and the time of acceptance
+ * @param heap memory budget for messages that are being received
+ * @param hooks returns the current hooks, which the caller closes
+ */
+public record SubmissionPath(
+    String node,
+    MessageSubmission uploads,
+    ZoneChooser zones,
+    InstantSource clock,
+    HeapBudget heap,
+    Supplier<HookChain> hooks) {
+  /** Creates a path without hooks, for reports and for messages of the node itself. */
+  public SubmissionPath(
+      String node,
+      MessageSubmission uploads,
+      ZoneChooser zones,
+      InstantSource clock,
+      HeapBudget heap) {
+    this(node, uploads, zones, clock, heap, () -> HookChain.NONE);
+  }
+}

@@ -1,0 +1,82 @@
+package io.mailraft.node;
+
+import io.mailraft.config.ConfigLoader;
+import io.mailraft.config.ConfigSources;
+import io.mailraft.config.LoadedConfig;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.Setting;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.security.auth.FileWatcher;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BiPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Applies changes of a node's settings while it runs, as far as they need no restart. */
+final class SettingsFollower {
+  private static final Logger LOG = LoggerFactory.getLogger(SettingsFollower.class);
+
+  private final Queue queue;
+  private final FileWatcher watcher;
+  private final BiPredicate<String, MailraftConfig> changer;
+  private volatile List<Setting> inForce;
+
+  /**
+   * @param changer applies the new value of a key, or returns false if that needs a restart
+   */
+  SettingsFollower(
+      List<Setting> initial,
+      Queue queue,
+      PeriodicTasks tasks,
+      BiPredicate<String, MailraftConfig> changer) {
+    this.inForce = initial;
+    this.queue = queue;
+    this.watcher = new FileWatcher("settings-files", tasks);
+    this.changer = changer;
+  }
+
+  /** Returns the settings that are in force. */
+  List<Setting> inForce() {
+    return inForce;
+  }
+
+  /** Watches the files of the settings. Changes during the start are applied after it. */
+  void follow(ConfigSources sources) {
+    watcher.add(
+        "settings",
+        sources::watched,
+        () -> {
+          queue.joined().join(); // Addresses cannot be announced earlier.
+          try {
+            apply(ConfigLoader.load(sources));
+          } catch (ConfigException e) {
+            throw new IOException(e.getMessage(), e);
+          }
+        });
+  }
+
+  /** Watches the certificate for connections between nodes. */
+  void followCertificates(PeerCertificateFiles files) {
+    watcher.add(
+        "certificate " + files.certificate() + " for connections between nodes",
+        () -> List.of(files.certificate(), files.key(), files.authority()),
+        () -> queue.peerCertificates().orElseThrow().reload());
+  }
+
+  private void apply(LoadedConfig next) {
+    SettingsChange change =
+        SettingsChange.of(inForce, next.settings(), key -> changer.test(key, next.config()));
+    inForce = change.inForce();
+    if (!change.applied().isEmpty()) {
+      LOG.info("changed settings applied: {}", String.join(", ", change.applied()));
+    }
+    if (!change.waiting().isEmpty()) {
+      LOG.warn(
+          "changed settings need a restart of this node: {}", String.join(", ", change.waiting()));
+    }
+  }
+}

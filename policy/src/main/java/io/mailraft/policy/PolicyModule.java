@@ -1,0 +1,206 @@
+package io.mailraft.policy;
+
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.OutcomeSink;
+import io.mailraft.delivery.engine.DeliveryEngine;
+import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.policy.access.AccessControl;
+import io.mailraft.policy.hook.DeliveryHooks;
+import io.mailraft.policy.hook.HookLogins;
+import io.mailraft.policy.hook.HookWork;
+import io.mailraft.policy.hook.Hooks;
+import io.mailraft.policy.hook.plugin.PluginFiles;
+import io.mailraft.policy.scan.ContentChecks;
+import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.policy.suppression.SuppressionFilter;
+import io.mailraft.policy.suppression.SuppressionList;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.MessageOperations;
+import io.mailraft.security.SecurityModule;
+import io.mailraft.security.secrets.SecretStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Creates and starts the parts of a node that decide about clients, messages and deliveries. */
+public final class PolicyModule implements AutoCloseable {
+  /** Part of the heap for content that is stored before it is submitted. */
+  private static final int SPOOL_HEAP_DIVISOR = 16;
+
+  private static final SmtpReply SUPPRESSION_CHANGED =
+      SmtpReply.of(451, "4.3.5", "The suppression list has changed");
+
+  private final NodeContext context;
+  private final Queue queue;
+  private final OutcomeSink outcomes;
+  private final Spool spool;
+  private final SrsSenders forwardedSenders;
+  private final Hooks hooks;
+  private final AccessControl access;
+  private final SuppressionList suppressionList;
+  private final DeliveryHooks deliveryHooks;
+  private final AutomaticSuppression automaticSuppression;
+
+  /**
+   * Creates the parts.
+   *
+   * @param plugins directory with the jars of plugins; may be missing
+   * @param outcomes passes outcomes to the queue
+   * @throws IOException if the users file or the spool cannot be used
+   */
+  public PolicyModule(
+      NodeContext context,
+      SecurityModule security,
+      Path plugins,
+      OutcomeSink outcomes,
+      HookWork work)
+      throws IOException {
+    this.context = context;
+    this.queue = context.queue();
+    this.outcomes = outcomes;
+    MailraftConfig config = context.config();
+    SecretStore secrets = security.secrets();
+    this.spool =
+        new Spool(
+            config.node().dataDir(),
+            config.queue().minFreeBytes(),
+            Runtime.getRuntime().maxMemory() / SPOOL_HEAP_DIVISOR);
+    this.forwardedSenders = new SrsSenders(queue::settings, secrets, context.clock());
+    this.hooks =
+        new Hooks(
+            context.node(),
+            spool,
+            new PluginFiles(plugins),
+            secrets::get,
+            new ContentChecks(secrets::get, config.smtp().getFirst().hostname(), context.metrics()),
+            forwardedSenders,
+            security.providedKeys()::store,
+            context.metrics());
+    this.access =
+        new AccessControl(
+            config.access(),
+            security.providedKeys()::store,
+            queue.entries(),
+            new HookLogins(hooks::acquire),
+            secrets::get,
+            context.tasks(),
+            context.clock());
+    this.suppressionList =
+        new SuppressionList(queue.entries(), this::suppressionSettings, context.clock());
+    queue.entries().onChange(SuppressionList.NAMESPACE, suppressionList);
+    this.deliveryHooks =
+        new DeliveryHooks(
+            hooks::acquire,
+            this::sources,
+            zone -> context.router().get().zones().contains(zone),
+            outcomes,
+            this::applyAfterClaim,
+            work);
+    this.automaticSuppression =
+        new AutomaticSuppression(
+            suppressionList,
+            deliveryHooks,
+            this::suppressionSettings,
+            queue.entries(),
+            context.clock());
+  }
+
+  private SuppressionSettings suppressionSettings() {
+    return queue
+        .settings()
+        .map(ClusterDocumentSettings::suppression)
+        .orElse(SuppressionSettings.NONE);
+  }
+
+  private void applyAfterClaim(Claim claim, MessageOperations.Action action, String reason)
+      throws QueueException {
+    queue
+        .operations(OwnerFilter.ALL)
+        .applyAfterClaim(action, MessageId.parse(claim.messageId()), claim.seq(), reason);
+  }
+
+  /** Returns the sources of this node in the pool of a zone. */
+  private List<String> sources(String zone) {
+    return queue
+        .assignment()
+        .map(assignment -> assignment.assignments().zones().getOrDefault(zone, List.of()))
+        .orElse(List.of())
+        .stream()
+        .filter(share -> share.node().equals(context.node()))
+        .flatMap(share -> share.sources().stream())
+        .map(PoolSource::id)
+        .toList();
+  }
+
+  /**
+   * Creates the path of claims to the delivery engine: through the suppression list, then through
+   * the hooks. Call before the queue is started.
+   */
+  public Consumer<List<Claim>> createClaimPath(DeliveryEngine delivery) {
+    SuppressionFilter suppressed =
+        new SuppressionFilter(
+            suppressionList,
+            outcomes,
+            matching -> delivery.returnWaiting(matching, SUPPRESSION_CHANGED),
+            context.metrics());
+    queue.entries().onChange(SuppressionList.NAMESPACE, suppressed);
+    return claims -> deliveryHooks.offer(suppressed.filter(claims), delivery::offer);
+  }
+
+  /**
+   * Waits until the hooks of the cluster document run, and starts the periodic tasks. The node must
+   * have joined its cluster.
+   */
+  public void start() {
+    hooks.awaitFirst();
+    automaticSuppression.start(context.tasks());
+    forwardedSenders.start(context.tasks());
+  }
+
+  /** Returns the storage for content that is not submitted yet. */
+  public Spool spool() {
+    return spool;
+  }
+
+  /** Returns the envelope senders of forwarded mail. */
+  public SrsSenders forwardedSenders() {
+    return forwardedSenders;
+  }
+
+  /** Returns the hooks of the cluster document. */
+  public Hooks hooks() {
+    return hooks;
+  }
+
+  /** Returns the accounts and the certificates of listeners. */
+  public AccessControl access() {
+    return access;
+  }
+
+  /** Returns the suppression list. */
+  public SuppressionList suppressionList() {
+    return suppressionList;
+  }
+
+  /** Returns the receiver of outcomes, which passes them to the hooks and to the queue. */
+  public AutomaticSuppression automaticSuppression() {
+    return automaticSuppression;
+  }
+
+  /** Stops the hooks and the checks of passwords. Call after the listeners have stopped. */
+  @Override
+  public void close() {
+    hooks.close();
+    access.close();
+  }
+}
