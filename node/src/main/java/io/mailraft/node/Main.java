@@ -13,8 +13,6 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.RemovedNodeException;
 import io.mailraft.queue.recovery.Rejoin;
 import io.mailraft.queue.store.StoreException;
-import io.mailraft.security.account.UsersFileCommand;
-import java.io.Console;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Main program of a node. {@code start} runs the node and prints one line when it accepts mail.
  * {@code node join} makes this machine a node of a cluster. {@code node rejoin} gives a stopped
  * node empty replicas and copies all data from the other nodes. {@code node recover} continues a
- * cluster from the data of one stopped node. {@code user} edits a users file.
+ * cluster from the data of one stopped node.
  *
  * <p>Exit status as in sysexits: 0 after an orderly stop, 2 for a wrong command line, 70 after an
  * internal error, 74 if a file, disk or port cannot be used, 78 for invalid settings. If memory
@@ -130,14 +128,6 @@ public final class Main {
               ? HELP
               : isJoin ? JoinCommand.HELP : isRecover ? RecoverCommand.HELP : REJOIN_HELP);
       return OK;
-    }
-    if (args.length >= 1 && Set.of("account", "user").contains(args[0])) {
-      return UsersFileCommand.run(
-          List.of(args).subList(1, args.length),
-          System.in,
-          out,
-          err,
-          Optional.ofNullable(System.console()).filter(Console::isTerminal));
     }
     if (args.length >= 1 && args[0].equals("run-as")) {
       return printUser(List.of(args).subList(1, args.length), out, err);

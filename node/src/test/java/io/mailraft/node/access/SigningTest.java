@@ -9,25 +9,20 @@ import static io.mailraft.node.rig.SigningNode.account;
 import static io.mailraft.node.rig.SigningNode.id;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.api.admin.Role;
 import io.mailraft.node.rig.SigningNode;
-import io.mailraft.security.account.UsersFileCommand;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -100,16 +95,10 @@ class SigningTest {
         });
   }
 
-  private static Path usersFile(Path directory) {
+  private static Path usersFile(Path directory) throws IOException {
     Path file = directory.resolve("users");
-    for (List<String> account : List.of(List.of("filed"), List.of("--any-domain", "trusted"))) {
-      List<String> command = new ArrayList<>(List.of("add", "-f", file.toString()));
-      command.addAll(account);
-      PrintStream silent = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
-      InputStream password = new ByteArrayInputStream(SigningNode.PASSWORD.getBytes(UTF_8));
-      assertThat(UsersFileCommand.run(command, password, silent, silent, Optional.empty()))
-          .isZero();
-    }
+    AccessFixtures.add(file, "filed", SigningNode.PASSWORD);
+    AccessFixtures.add(file, "trusted", SigningNode.PASSWORD, "anyDomain");
     return file;
   }
 
@@ -366,6 +355,13 @@ class SigningTest {
   void i12_accounts_of_the_users_file_need_the_right_for_reserved_domains() throws Exception {
     assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
     assertThat(node.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");
+  }
+
+  @Test
+  void a_new_account_does_not_hide_one_of_the_users_file() throws Exception {
+    assertThatThrownBy(() -> node.set(account("filed")))
+        .hasMessageContaining("account filed is in the users file of this node");
+    assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
   }
 
   @Test

@@ -51,14 +51,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Manages the accounts of the cluster. The script runs the commands for a users file itself. */
+/** Manages the accounts of the cluster. */
 @Command(
     name = "account",
     description = {
       "Manages accounts and API keys. All nodes use a change within a second.",
-      "With --file FILE, the commands add, list and remove edit a users file instead. This also"
-          + " applies to -d DIR and -c FILE if these settings have access.usersFile. \"mailraft"
-          + " account add --file FILE --help\" shows the options for a users file.",
+      "The commands do not change a users file (access.usersFile). \"import\" copies its accounts"
+          + " to the cluster.",
       "Exit status: 0; 1 if the account or key is unknown or exists already; 2 if the input is"
           + " invalid; 3 if the node cannot be reached."
     },

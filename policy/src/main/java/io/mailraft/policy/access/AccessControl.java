@@ -56,7 +56,7 @@ public final class AccessControl implements AutoCloseable {
     this.authenticator =
         new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
 
-    this.accounts = new AccountStore(entries, cluster, authenticator::accounts, clock);
+    this.accounts = new AccountStore(entries, cluster, authenticator::accounts, authenticator::isInUsersFile, clock);
 
     this.lastLogins = new LastLogins(entries, cluster, clock);
     authenticator.onLogin(lastLogins::onLogin);

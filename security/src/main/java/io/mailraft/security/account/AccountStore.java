@@ -1,5 +1,6 @@
 package io.mailraft.security.account;
 
+import java.util.function.Predicate;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
@@ -57,17 +58,21 @@ public final class AccountStore {
   private final KeyValueStore entries;
   private final ClusterAccounts accounts;
   private final Supplier<Stream<Account>> known;
+  private final Predicate<String> inUsersFile;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
 
   /**
    * @param known returns the accounts of the cluster and of the users file
+   * @param inUsersFile returns whether the users file of this node has a name
    */
   public AccountStore(
       KeyValueStore entries,
       ClusterAccounts accounts,
       Supplier<Stream<Account>> known,
+      Predicate<String> inUsersFile,
       InstantSource clock) {
+    this.inUsersFile = inUsersFile;
     this.known = known;
     this.entries = entries;
     this.accounts = accounts;
@@ -107,12 +112,21 @@ public final class AccountStore {
         : Optional.empty();
   }
 
-  private static AccountException unknown(String name) {
+  private AccountException unknown(String name) {
     return new AccountException(
         Reason.UNKNOWN,
-        "there is no account "
-            + name
-            + " in the cluster; \"mailraft account list\" shows all accounts");
+        inUsersFile.test(name)
+            ? onlyInUsersFile(name)
+            : "there is no account "
+                + name
+                + " in the cluster; \"mailraft account list\" shows all accounts");
+  }
+
+  private static String onlyInUsersFile(String name) {
+    return "account "
+        + name
+        + " is in the users file of this node, not in the cluster; edit that file, or copy its"
+        + " accounts to the cluster with \"mailraft account import\"";
   }
 
   /** Returns an account with the times of its last logins. */
@@ -173,7 +187,8 @@ public final class AccountStore {
    * @param password new password; empty to keep the present one
    * @param create whether the account must not exist yet
    * @return the account, with the names of the accounts that lose access to its new domains
-   * @throws AccountException if a value is invalid, or the account exists
+   * @throws AccountException if a value is invalid, or a new account exists already, also in the
+   *     users file
    * @throws QueueException if the result is unknown after a timeout
    */
   public AccountInfo set(AccountInfo requested, String password, boolean create)
@@ -207,6 +222,10 @@ public final class AccountStore {
                 "account " + name + " exists; change it with \"mailraft account set\"");
           }
           if (current.isEmpty()) {
+            // The new account would hide the one in the file, whose clients would be locked out.
+            if (inUsersFile.test(name)) {
+              throw new AccountException(Reason.EXISTS, onlyInUsersFile(name));
+            }
             checkCount(1);
             checkCase(name);
           }
@@ -462,7 +481,7 @@ public final class AccountStore {
   private StoredAccount stored(UserEntry user, String line) {
     AccountInfo.Builder info =
         AccountInfo.newBuilder()
-            .setTrustRouting(user.trustRouting())
+            .setTrustRouting(user.account().trustRouting())
             .setAnyDomain(user.account().limits().anyDomain())
             .setCreatedMillis(clock.millis());
     for (AccessRight right : AccessRight.values()) {

@@ -14,13 +14,12 @@ import java.util.Optional;
  * Credentials of a new account, as each kind of client must send them, with commands to try them.
  *
  * @param name account
- * @param password generated password or API key
- * @param token the password as a Bearer token
+ * @param key API key, which clients send as a password or as a Bearer token
  * @param sender address that the account can use as sender; empty if it cannot send mail
  * @param config settings of the node, for the addresses in the commands
  */
 public record GeneratedCredentials(
-    String name, String password, String token, Optional<String> sender, MailraftConfig config) {
+    String name, String key, Optional<String> sender, MailraftConfig config) {
 
   /** Returns the credentials of an account with a new API key. */
   public static GeneratedCredentials ofKey(
@@ -33,11 +32,9 @@ public record GeneratedCredentials(
     boolean canSend =
         ClusterAccount.ofKey(ClusterAccount.rights(account.getRolesList()), added.getKey())
             .contains(AccessRight.SEND);
-    String key = added.getSecret();
     return new GeneratedCredentials(
         account.getName(),
-        key,
-        key,
+        added.getSecret(),
         canSend ? Optional.of("a@" + domain) : Optional.empty(),
         config);
   }
@@ -70,7 +67,7 @@ public record GeneratedCredentials(
 
         curl -H %s %s/v1/admin/status
         """
-        .formatted(name, password, token, quoted("Authorization: Bearer " + token), url(config));
+        .formatted(name, key, key, quoted("Authorization: Bearer " + key), url(config));
   }
 
   private String textForSending(String from) {
@@ -83,23 +80,22 @@ public record GeneratedCredentials(
         SMTP AUTH    name      %1$s
                      password  %2$s
         HTTP Basic   %1$s:%2$s
-        HTTP Bearer  %10$s
+        HTTP Bearer  %2$s
 
-        swaks --server %3$s%4$s --auth PLAIN --auth-user %5$s --auth-password %2$s --from %11$s --to b@example.com
+        swaks --server %3$s%4$s --auth PLAIN --auth-user %5$s --auth-password %2$s --from %10$s --to b@example.com
         curl -u %6$s%7$s%8$s
         curl -H %9$s%7$s%8$s
         """
         .formatted(
             name,
-            password,
+            key,
             address(smtp.listen(), smtp.hostname()),
             tls,
             quoted(name),
-            quoted(name + ":" + password),
+            quoted(name + ":" + key),
             message,
             url,
-            quoted("Authorization: Bearer " + token),
-            token,
+            quoted("Authorization: Bearer " + key),
             from);
   }
 

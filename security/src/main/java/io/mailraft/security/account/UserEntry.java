@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Line of a users file: {@code name:hash} or {@code name:hash:rights}, for example {@code
@@ -96,22 +95,5 @@ public record UserEntry(Account account, PasswordHash hash) {
 
   String name() {
     return account.name();
-  }
-
-  boolean trustRouting() {
-    return account.trustRouting();
-  }
-
-  /** Returns the rights of an account in the form of its line; empty if it has none. */
-  static String rights(Account account) {
-    Stream<String> routing = account.trustRouting() ? Stream.of(TRUST_ROUTING) : Stream.empty();
-    Stream<String> others = RIGHTS.stream().filter(account.rights()::contains).map(UserEntry::word);
-    Stream<String> domains = account.limits().anyDomain() ? Stream.of(ANY_DOMAIN) : Stream.empty();
-    return Stream.concat(Stream.concat(routing, others), domains).collect(Collectors.joining(","));
-  }
-
-  static String format(Account account, String hash) {
-    String rights = rights(account);
-    return account.name() + ':' + hash + (rights.isEmpty() ? "" : ":" + rights);
   }
 }

@@ -79,7 +79,7 @@ public final class UsersFile {
   }
 
   /** Reads the lines of a users file, without parsing them. */
-  static List<String> lines(Path file) throws IOException {
+  private static List<String> lines(Path file) throws IOException {
     if (Files.isDirectory(file)) {
       throw new IOException(file + ": is a directory; expected a users file");
     }
@@ -89,7 +89,7 @@ public final class UsersFile {
     } catch (NoSuchFileException e) {
       Path path = file.toAbsolutePath();
       throw new IOException(
-          path + ": no such file; create it with \"mailraft account add -f " + path + " NAME\"", e);
+          path + ": no such file; create it with \"htpasswd -c -B -C 10 " + path + " NAME\"", e);
     } catch (AccessDeniedException e) {
       throw new IOException(file + ": permission denied", e);
     }

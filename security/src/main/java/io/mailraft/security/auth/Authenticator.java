@@ -167,6 +167,11 @@ public final class Authenticator implements AutoCloseable {
             .filter(account -> cluster.find(account.name()).isEmpty()));
   }
 
+  /** Returns whether the users file has an account, which one of the cluster may hide. */
+  public boolean isInUsersFile(String name) {
+    return users.flatMap(file -> file.find(name)).isPresent();
+  }
+
   private boolean hasHook() {
     return hook.isPresent() || plugins.exist();
   }

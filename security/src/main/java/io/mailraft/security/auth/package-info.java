@@ -10,8 +10,7 @@
  * io.mailraft.security.auth.ConsoleSessions} are those of the web console. {@link
  * io.mailraft.security.account.Account} is the result and is attached to the HTTP request or SMTP
  * session. {@link io.mailraft.security.auth.TlsIdentity} is a listener's certificate. {@code
- * AccessControl} holds all of them for a node. The command {@code mailraft account --file} edits
- * the users file ({@link io.mailraft.security.account.UsersFileCommand}).
+ * AccessControl} holds all of them for a node.
  *
  * <h2>Invariants</h2>
  *

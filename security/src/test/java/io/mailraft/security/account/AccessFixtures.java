@@ -1,5 +1,8 @@
 package io.mailraft.security.account;
 
+import java.util.ArrayList;
+import java.nio.file.Files;
+import java.nio.file.StandardCopyOption;
 import io.mailraft.config.hook.HookConfig;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
@@ -7,10 +10,7 @@ import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.testkit.PeerCertificate;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -56,46 +56,32 @@ public final class AccessFixtures {
         nanoTime);
   }
 
-  /** Adds an account with the command {@code mailraft account add}. */
-  public static void addByCommand(Path file, String name, String password, String... more) {
-    int status =
-        user(
-            password + "\n",
-            new PrintStream(PrintStream.nullOutputStream(), true, StandardCharsets.UTF_8),
-            concat(List.of("add", "-f", file.toString(), name), more));
-    if (status != 0) {
-      throw new IllegalStateException("mailraft account add failed: status " + status);
-    }
-  }
-
   /** Adds an account with the cheapest hash, because tests check many passwords. */
   public static void add(Path file, String name, String password) throws IOException {
-    add(file, new Account(name, false), password);
+    add(file, name, password, "");
   }
 
   /** Adds an account with the right {@code trustRouting}, and with the cheapest hash. */
   public static void addTrusted(Path file, String name, String password) throws IOException {
-    add(file, new Account(name, true), password);
+    add(file, name, password, "trustRouting");
   }
 
-  private static void add(Path file, Account account, String password) throws IOException {
+  /**
+   * Adds or replaces an account, with the cheapest hash.
+   *
+   * @param rights as in the file, like {@code read,operate}; can be empty
+   */
+  public static void add(Path file, String name, String password, String rights)
+      throws IOException {
     String hash =
         OpenBSDBCrypt.generate(
             password.toCharArray(), new byte[PasswordHash.SALT_BYTES], BCRYPT_COST_MIN);
-    new UsersFileEditor(file).put(account.name(), UserEntry.format(account, hash));
-  }
-
-  static int user(String input, PrintStream out, List<String> args) {
-    return UsersFileCommand.run(
-        args,
-        new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-        out,
-        out,
-        Optional.empty());
-  }
-
-  private static List<String> concat(List<String> first, String... more) {
-    return java.util.stream.Stream.concat(first.stream(), java.util.Arrays.stream(more)).toList();
+    List<String> lines = new ArrayList<>(Files.exists(file) ? Files.readAllLines(file) : List.of());
+    lines.removeIf(line -> line.startsWith(name + ":"));
+    lines.add(name + ":" + hash + (rights.isEmpty() ? "" : ":" + rights));
+    // An authenticator can read the file at any time.
+    Path next = Files.write(file.resolveSibling(file.getFileName() + ".new"), lines);
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** Creates a certificate for 127.0.0.1. */

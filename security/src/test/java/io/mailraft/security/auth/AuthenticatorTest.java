@@ -139,8 +139,8 @@ class AuthenticatorTest {
 
   @Test
   void a_password_of_the_file_lets_in_and_another_does_not() throws Exception {
-    AccessFixtures.addByCommand(users(), "alice", "s3cret \u00e4\u4e00");
-    AccessFixtures.addByCommand(users(), "boss", "x", "--trust-routing");
+    AccessFixtures.add(users(), "alice", "s3cret \u00e4\u4e00");
+    AccessFixtures.addTrusted(users(), "boss", "x");
     Authenticator authenticator = byFile();
     assertThat(ask(authenticator, "alice", "s3cret \u00e4\u4e00")).isEqualTo(admitted("alice"));
     assertThat(ask(authenticator, "alice", "s3cret")).isEqualTo(new AuthResult.Denied());

@@ -46,6 +46,9 @@ import picocli.CommandLine.Help.Ansi;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AccessTest {
+  /** Line that {@code htpasswd -B} wrote for the password s3cret. */
+  private static final String ALICE = "alice:$2y$05$LVOJL3wPNy7l55qskustIeKhj0YwEXmem35R0XMykR7tfwHRvMKNe";
+
   private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
   private static final String DEFER_RESPONSE =
       """
@@ -101,14 +104,7 @@ class AccessTest {
         Files.readString(node.configFile())
             .replace("smtp: { ", "smtp" + closed)
             .replace("http: { ", "http" + closed));
-    Process added =
-        node.operate("account", "add", "-c", node.configFile().toString(), "alice")
-            .redirectErrorStream(true)
-            .start();
-    added.getOutputStream().write("s3cret\n".getBytes(StandardCharsets.UTF_8));
-    added.getOutputStream().close();
-    String output = new String(added.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(added.waitFor()).as(output).isZero();
+    Files.writeString(users, ALICE + "\n");
     // Not with startAll, which requests /readyz without TLS.
     node.start();
     node.awaitReadyLine(ClusterRun.TIMEOUT);

@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,18 +34,10 @@ class PasswordInLogTest {
     return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }
 
-  private Path users(NodeProcess node) throws Exception {
-    Path file = directory.resolve("users");
-    Path input = Files.writeString(directory.resolve("input"), CORRECT + "\n");
-    Process add =
-        node.operate("account", "add", "-f", file.toString(), "sam")
-            .redirectInput(input.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("output").toFile())
-            .start();
-    assertThat(add.waitFor(ClusterRun.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    assertThat(add.exitValue()).as(Files.readString(directory.resolve("output"))).isZero();
-    return file;
+  private Path users() throws IOException {
+    // Written by htpasswd -B for the correct password.
+    return Files.writeString(
+        directory.resolve("users"), "sam:$2y$05$bEWg15zpwM5phBvbQxdI7OwkfKUHw3nENOQS33iyEodL31mfSUXVu\n");
   }
 
   private static int submitByHttp(NodeProcess node, String password) throws Exception {
@@ -99,7 +90,7 @@ class PasswordInLogTest {
           config.replace(
                   "hostname: n1.example", "hostname: n1.example, auth: { allowPlaintext: true }")
               + "access: { usersFile: \""
-              + users(node)
+              + users()
               + "\" }\n");
       cluster.startAll(ClusterRun.TIMEOUT);
       String login = base64("sam");

@@ -264,24 +264,6 @@ class ScriptTest {
   }
 
   @Test
-  void relative_files_of_an_account_command_are_below_the_directory_of_the_node() throws Exception {
-    Path node = Files.createDirectory(directory.resolve("node"));
-    Files.createFile(node.resolve("mx.crt"));
-    Files.createFile(node.resolve("mx.key"));
-    Files.writeString(
-        node.resolve("mailraft.yaml"),
-        """
-        access: { usersFile: users }
-        smtp: { tls: { certificate: mx.crt, key: mx.key } }
-        """);
-    CommandResult added =
-        script(Map.of(), "account", "add", "-d", node.toString(), "--generate", "shop");
-    assertThat(added.code()).as(added.err()).isZero();
-    assertThat(added.err()).isEqualTo("added shop in " + node.resolve("users") + "\n");
-    assertThat(node.resolve("users")).isNotEmptyFile();
-  }
-
-  @Test
   void a_directory_without_settings_is_refused_with_the_remedy() throws Exception {
     CommandResult result = script(Map.of(), "start", "-d", directory.toString());
     assertThat(result.code()).isEqualTo(78);
