@@ -2,9 +2,10 @@
 # docs/operate/access-control.md explains each key. "./mailraft account add NAME" creates an account (docs/operate/accounts.md).
 node: { id: n1, dataDir: /var/lib/mailraft }
 
-# access:
-#   auth:   { url: "http://127.0.0.1:8000/auth" }      # your own application checks further accounts
-#   config: { url: "http://127.0.0.1:8000/config" }    # and decides about each message
+# Your own application can check further accounts, and decide about each message (docs/operate/plugins.md).
+# hooks:
+#   http:
+#     app: { url: "http://127.0.0.1:8000/mail-policy", events: [auth, sender] }
 
 smtp:
   - name: submission

@@ -13,31 +13,42 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Refusals of access settings, each with its exact line and message. */
 final class AccessRefusalTest {
 
-  private static final String NO_CALL = " is not an HTTP URL, like http://127.0.0.1:8000/auth";
+  private static final String NO_CALL = " is not an HTTP URL, like https://example.com/mail-policy";
+
+  private static String hook(String keys) {
+    return "hooks: {http: {a: {format: zonemta, events: [auth], " + keys + "}}}";
+  }
 
   static Stream<Arguments> refusals() {
     return Stream.of(
         Arguments.of(
             "access: {user: x}",
-            "f:1: access.user: unknown key; known here: usersFile, auth, config, remember,"
+            "f:1: access.user: unknown key; known here: usersFile, remember,"
                 + " failuresPerAddress, failuresPerAccount, failuresWithin, checksAtOnce"),
         Arguments.of(
             "access: {usersFile: \"\"}", "f:1: access.usersFile: is empty; expected a path"),
         Arguments.of(
-            "access:\n  auth: {}",
-            "f:2: access.auth.url: missing; give the URL to call, like"
-                + " http://127.0.0.1:8000/x"),
+            "access: {auth: {url: \"http://a.example/\"}}",
+            "f:1: access.auth: unknown key; known here: usersFile, remember,"
+                + " failuresPerAddress, failuresPerAccount, failuresWithin, checksAtOnce"),
         Arguments.of(
-            "access: {auth: {url: \"ftp://a.example/\"}}",
-            "f:1: access.auth.url: 'ftp://a.example/'" + NO_CALL),
+            hook("timeout: 1s"),
+            "f:1: hooks.http.a.url: missing; give the URL of the application"),
         Arguments.of(
-            "access: {config: {url: \"http://u:p@a.example/\"}}",
-            "f:1: access.config.url: 'http://<hidden>@a.example/'" + NO_CALL),
+            hook("url: \"ftp://a.example/\""), "f:1: hooks.http.a.url: 'ftp://a.example/'" + NO_CALL),
         Arguments.of(
-            "access: {config: {url: \"not one\"}}", "f:1: access.config.url: 'not one'" + NO_CALL),
+            hook("url: \"http://u:p@a.example/\""),
+            "f:1: hooks.http.a.url: 'http://<hidden>@a.example/'" + NO_CALL),
+        Arguments.of(hook("url: \"not one\""), "f:1: hooks.http.a.url: 'not one'" + NO_CALL),
         Arguments.of(
-            "access: {auth: {url: \"http://a.example\", timeout: 61s}}",
-            "f:1: access.auth.timeout: 61s is not in 100ms to 1m"),
+            hook("url: \"http://a.example\", timeout: 6m"),
+            "f:1: hooks.http.a.timeout: 6m is not in 10ms to 5m"),
+        // A hook can be removed from the document at any time, so it never protects a listener.
+        Arguments.of(
+            hook("url: \"http://a.example\"") + "\nsmtp: {listen: \"0.0.0.0:25\"}",
+            "f:2: smtp.listen: 0.0.0.0:25 is beyond loopback and would serve everyone; set allow to"
+                + " the client networks, like allow: [192.0.2.0/24], or require accounts:"
+                + " auth: { required: true }"),
         Arguments.of("access: {remember: 0s}", "f:1: access.remember: 0s is not in 1s to 1h"),
         Arguments.of(
             "access: {failuresPerAddress: 0}",

@@ -66,12 +66,12 @@ public final class HttpApi implements AutoCloseable {
             context,
             policy.spool(),
             () -> open,
-            new QueueAccess(queue, config.http(), config.access().knowsAccounts()));
+            new QueueAccess(queue, config.http(), access.authenticator()::hasExternalAccounts));
     SuppressionAccess suppressionAccess =
         new SuppressionAccess(
             policy.suppressionList(),
             shared.access().cursors(),
-            config.access().knowsAccounts(),
+            access.authenticator()::hasExternalAccounts,
             access::hasAccounts,
             audit);
     zoneMta = new ZoneMtaApi(shared, node.router(), suppressionAccess);

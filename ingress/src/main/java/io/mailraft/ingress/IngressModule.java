@@ -99,7 +99,7 @@ public final class IngressModule {
             context.node(), reports, zones(), context.clock(), HeapBudget.forReports()),
         recipients,
         new ListenerSecurity(
-            Optional.empty(), access.security(listener.tls()).identity(), Optional.empty()));
+            Optional.empty(), access.security(listener.tls()).identity()));
   }
 
   private void add(

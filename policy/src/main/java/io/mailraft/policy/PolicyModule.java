@@ -89,10 +89,8 @@ public final class PolicyModule implements AutoCloseable {
     this.access =
         new AccessControl(
             config.access(),
-            security.providedKeys()::store,
             queue.entries(),
             new HookLogins(hooks::acquire),
-            secrets::get,
             context.tasks(),
             context.clock());
     this.suppressionList =

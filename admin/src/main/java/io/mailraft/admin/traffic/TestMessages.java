@@ -18,7 +18,6 @@ import io.mailraft.policy.access.AccessControl;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
-import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
@@ -117,7 +116,7 @@ public final class TestMessages {
     try (HookChain chain = hooks.get();
         HeapReservation share = heap.share(LISTENER);
         IncomingMessage message = new IncomingMessage(context, limits.hostname(), options, share)) {
-      HookDecision decision = decision(chain, client, from.address(), smtpUtf8);
+      HookDecision decision = client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);
       RecipientAddress recipient =
           new RecipientAddress(to.address(), EmailAddresses.domainOf(to.address()).orElseThrow())
               .with(chain.recipient(client.forHooks(LISTENER), from.address(), to.address()));
@@ -132,17 +131,6 @@ public final class TestMessages {
     } catch (InvalidContentException e) {
       throw new IllegalArgumentException("the message is not valid", e);
     }
-  }
-
-  /** Calls the hooks for the sender. */
-  private HookDecision decision(HookChain chain, ClientInfo client, String sender, boolean smtpUtf8)
-      throws HookException {
-    Optional<MessageHook> messageHook = access.hook();
-    HookDecision decision =
-        messageHook.isPresent()
-            ? messageHook.get().call(client.request(sender)).checked(smtpUtf8)
-            : HookDecision.NONE;
-    return chain.sender(client.forHooks(LISTENER), decision.sender().orElse(sender), decision);
   }
 
   private static SmtpPath address(String field, String text) {

@@ -19,11 +19,6 @@ public record HttpHookConfig(
     events = List.copyOf(events);
   }
 
-  /** Returns the settings for the HTTP client. */
-  public HookConfig endpoint() {
-    return new HookConfig(url, limits.timeout(), secretHeaders);
-  }
-
   /** Form of requests and answers. */
   public enum Format {
     /** Requests and answers in JSON. */

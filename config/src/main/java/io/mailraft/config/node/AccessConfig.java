@@ -1,17 +1,14 @@
 package io.mailraft.config.node;
 
-import io.mailraft.config.hook.HookConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Authentication of clients: the users file and the HTTP hooks of the operator's application.
+ * Authentication of clients: the users file, and the limits of all logins.
  * Applies to every listener whose {@code auth} setting requires or accepts credentials.
  *
- * @param usersFile accounts with password hashes; checked first
- * @param auth hook that authenticates accounts that are not in the file
- * @param config hook that is called for each message
+ * @param usersFile accounts with password hashes
  * @param remember time for which a successful login is cached for the same client address
  * @param failuresPerAddress failed logins of one client address for one account within the window,
  *     before further ones are slowed down
@@ -22,19 +19,8 @@ import java.util.Optional;
  */
 public record AccessConfig(
     Optional<Path> usersFile,
-    Optional<HookConfig> auth,
-    Optional<HookConfig> config,
     Duration remember,
     int failuresPerAddress,
     int failuresPerAccount,
     Duration failuresWithin,
-    int checksAtOnce) {
-
-  /**
-   * Returns whether accounts are configured, in the users file or behind the hook. The cluster can
-   * have accounts in addition.
-   */
-  public boolean knowsAccounts() {
-    return usersFile.isPresent() || auth.isPresent();
-  }
-}
+    int checksAtOnce) {}

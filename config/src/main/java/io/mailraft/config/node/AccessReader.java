@@ -1,16 +1,11 @@
 package io.mailraft.config.node;
 
-import io.mailraft.config.hook.HookConfig;
-import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.config.value.HttpUrls;
 import io.mailraft.config.yaml.YamlSection;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Reader of the section {@code access}, and the keys {@code auth}, {@code tls} and {@code allow} of
@@ -23,8 +18,6 @@ public final class AccessReader {
     AccessConfig access =
         new AccessConfig(
             section.value("usersFile", ClusterReader::path),
-            hook(section, "auth", SecretHeaders.OF_LOGINS),
-            hook(section, "config", Set.of()),
             section.duration(
                 "remember", Duration.ofSeconds(30), Duration.ofSeconds(1), Duration.ofHours(1)),
             section.integer("failuresPerAddress", 20, 1, 1_000_000),
@@ -37,24 +30,6 @@ public final class AccessReader {
             section.integer("checksAtOnce", 2, 1, 64));
     section.end();
     return access;
-  }
-
-  private static Optional<HookConfig> hook(YamlSection access, String key, Set<String> ownHeaders) {
-    YamlSection section = access.section(key);
-    if (!access.has(key)) {
-      return Optional.empty();
-    }
-    if (!section.has("url")) {
-      section.refuse("url", "missing; give the URL to call, like http://127.0.0.1:8000/x");
-    }
-    Optional<URI> url =
-        section.value("url", text -> HttpUrls.parse(text, "http://127.0.0.1:8000/auth"));
-    Duration timeout =
-        section.duration(
-            "timeout", Duration.ofSeconds(5), Duration.ofMillis(100), Duration.ofMinutes(1));
-    SecretHeaders headers = SecretHeaders.read(section, ownHeaders);
-    section.end();
-    return url.map(present -> new HookConfig(present, timeout, headers));
   }
 
   /**
@@ -84,7 +59,7 @@ public final class AccessReader {
    *
    * @param local whether all clients are on this machine
    * @param plaintext whether passwords are accepted without TLS by default
-   * @param accounts whether accounts are configured, so that beyond loopback they are required by
+   * @param accounts whether a users file is set, so that beyond loopback accounts are required by
    *     default
    */
   static ListenerAuth auth(

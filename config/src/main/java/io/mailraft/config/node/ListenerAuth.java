@@ -4,7 +4,7 @@ package io.mailraft.config.node;
  * Authentication settings of a listener.
  *
  * @param required whether clients must authenticate before they submit mail; by default true beyond
- *     loopback if accounts are configured
+ *     loopback if a users file is set
  * @param allowPlaintext whether passwords are accepted without TLS; by default on loopback only
  * @param anyDomain whether clients without an account can use sender domains that are reserved for
  *     accounts

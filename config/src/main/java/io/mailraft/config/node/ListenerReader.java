@@ -42,7 +42,7 @@ public final class ListenerReader {
   /**
    * Reads the SMTP listeners below the key {@code smtp}: one mapping or a list of them.
    *
-   * @param accounts whether accounts are configured
+   * @param accounts whether a users file is set
    */
   public static List<SmtpConfig> smtp(YamlSection root, boolean accounts) {
     List<SmtpConfig> listeners = new ArrayList<>();
@@ -163,7 +163,7 @@ public final class ListenerReader {
   /**
    * Reads the HTTP listener.
    *
-   * @param accounts whether accounts are configured
+   * @param accounts whether a users file is set
    * @param smtp the SMTP listeners, whose host names are names of this node
    */
   public static HttpConfig http(YamlSection section, boolean accounts, List<SmtpConfig> smtp) {

@@ -81,9 +81,6 @@ final class ConfigDefaultsTest {
   void nobody_is_known_and_failures_are_limited() {
     AccessConfig access = config.access();
     assertThat(access.usersFile()).isEmpty();
-    assertThat(access.auth()).isEmpty();
-    assertThat(access.config()).isEmpty();
-    assertThat(access.knowsAccounts()).isFalse();
     assertThat(access.remember()).isEqualTo(Duration.ofSeconds(30));
     assertThat(access.failuresPerAddress()).isEqualTo(20);
     assertThat(access.failuresPerAccount()).isEqualTo(100);
@@ -96,7 +93,7 @@ final class ConfigDefaultsTest {
     MailraftConfig far =
         ConfigLoader.parse(
             """
-            access: { usersFile: users, auth: { url: "http://127.0.0.1:8000/auth" } }
+            access: { usersFile: users }
             smtp: { listen: "0.0.0.0:587", auth: { allowPlaintext: true } }
             http: { listen: "0.0.0.0:8080", allow: [192.0.2.0/24], auth: { required: false } }
             """,
@@ -104,7 +101,6 @@ final class ConfigDefaultsTest {
     assertThat(far.smtp().getFirst().auth()).isEqualTo(new ListenerAuth(true, true));
     assertThat(far.http().auth()).isEqualTo(new ListenerAuth(false, false));
     assertThat(far.http().trustRouting()).isFalse();
-    assertThat(far.access().auth().orElseThrow().timeout()).isEqualTo(Duration.ofSeconds(5));
   }
 
   @Test
@@ -114,7 +110,7 @@ final class ConfigDefaultsTest {
       MailraftConfig near =
           ConfigLoader.parse(
               """
-              access: { auth: { url: "http://127.0.0.1:8000/auth" } }
+              access: { usersFile: users }
               http: { listen: "127.0.0.1:8080", %s }
               """
                   .formatted(more),

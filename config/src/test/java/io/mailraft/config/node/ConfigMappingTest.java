@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.hook.HookConfig;
-import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
@@ -15,7 +13,6 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.PublicAddress;
 import io.mailraft.config.zone.ZoneConfig;
 import java.net.InetAddress;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,8 +78,6 @@ final class ConfigMappingTest {
         http: { listen: "[::]:8081", allow: [198.51.100.0/24], trustRouting: true, proxies: [198.51.100.8], anonymous: [read], hideClientAddress: true, scheduleByDate: true, names: [Relay.example], auth: { required: false, allowPlaintext: true }, tls: { certificate: %1$s, key: %2$s } }
         access:
           usersFile: /srv/users
-          auth: { url: "https://app.example/auth?x=1", timeout: 2s }
-          config: { url: "http://app.example:81/config", timeout: 3s }
           remember: 4s
           failuresPerAddress: 5
           failuresPerAccount: 6
@@ -195,16 +190,6 @@ final class ConfigMappingTest {
         .isEqualTo(
             new AccessConfig(
                 Optional.of(Path.of("/srv/users")),
-                Optional.of(
-                    new HookConfig(
-                        URI.create("https://app.example/auth?x=1"),
-                        Duration.ofSeconds(2),
-                        SecretHeaders.NONE)),
-                Optional.of(
-                    new HookConfig(
-                        URI.create("http://app.example:81/config"),
-                        Duration.ofSeconds(3),
-                        SecretHeaders.NONE)),
                 Duration.ofSeconds(4),
                 5,
                 6,

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * @param context submits messages to the queue
  * @param domains returns the domain of a recipient
  * @param events receives events for metrics
- * @param security authentication, certificate and message hook
+ * @param security authentication and certificate
  * @param refusalLines limit of the log lines about refusals
  */
 record ListenerContext(

@@ -10,7 +10,6 @@ import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
-import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.queue.model.QueueException;
 import java.util.Optional;
 
@@ -106,21 +105,15 @@ final class MailCommand extends SmtpCommand {
   private static HookDecision decision(
       SmtpSession session, String sender, MailParameters parameters) throws HookException {
     HookDecision decision = session.connectDecision();
-    Optional<MessageHook> hook = session.listenerContext().security().hook();
     SubmissionContext context = session.listenerContext().context();
     try (HookChain hooks = context.hooks()) {
-      if (hook.isEmpty() && !hooks.hasSenderHooks()) {
+      if (!hooks.hasSenderHooks()) {
         return decision;
       }
       // Send the replies to earlier pipelined commands before the wait for hooks.
       session.channel().flush();
       ClientInfo client = session.clientInfo(parameters.smtpUtf8());
-      if (hook.isPresent()) {
-        decision =
-            decision.with(hook.get().call(client.request(sender)).checked(parameters.smtpUtf8()));
-      }
-      return hooks.sender(
-          client.forHooks(context.listener()), decision.sender().orElse(sender), decision);
+      return client.checkSender(hooks, context.listener(), sender, parameters.smtpUtf8(), decision);
     }
   }
 

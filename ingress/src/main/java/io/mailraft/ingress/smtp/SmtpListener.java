@@ -50,7 +50,7 @@ public final class SmtpListener implements AutoCloseable {
    * @param config settings
    * @param domains returns the domain of a recipient
    * @param events receives events for metrics
-   * @param security authentication, certificate and message hook
+   * @param security authentication and certificate
    * @param connectionsMax connection limit of this listener by the size of the heap
    */
   public SmtpListener(

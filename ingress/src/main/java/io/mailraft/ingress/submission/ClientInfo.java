@@ -1,8 +1,10 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.policy.hook.HookException;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.plugin.Client;
-import io.mailraft.policy.hook.HookRequest;
 import io.mailraft.queue.model.MessageOwner;
 import java.net.InetAddress;
 
@@ -57,12 +59,16 @@ public record ClientInfo(
   }
 
   /**
-   * Returns the request for the message hook.
+   * Calls the hooks for a sender of this client.
    *
    * @param sender reverse path from the client
+   * @param smtpUtf8 whether the message may have non-ASCII addresses
+   * @param before decision about the connection
+   * @throws HookException if the sender is refused
    */
-  public HookRequest request(String sender) {
-    return new HookRequest(
-        sender, originText(), originHost(), helo, protocol, MessageOwner.userName(user));
+  public HookDecision checkSender(
+      HookChain hooks, String listener, String sender, boolean smtpUtf8, HookDecision before)
+      throws HookException {
+    return hooks.sender(forHooks(listener), originHost(), sender, smtpUtf8, before);
   }
 }

@@ -1,8 +1,13 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.policy.hook.HookChain;
+import io.mailraft.policy.hook.HookLogins;
+import io.mailraft.config.hook.HttpHookConfig;
+import io.mailraft.security.auth.PluginLogins;
+import java.util.function.Supplier;
+import io.mailraft.policy.hook.ZoneMtaHooks;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.policy.access.ListenerSecurity;
-import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.Authenticator;
@@ -35,7 +40,7 @@ final class AccessRun {
   private final Path directory;
   Optional<Authenticator> authenticator = Optional.empty();
   Optional<TlsIdentity> identity = Optional.empty();
-  Optional<MessageHook> hook = Optional.empty();
+  private Supplier<HookChain> hooks = () -> HookChain.NONE;
   Optional<PeerCertificate> certificate = Optional.empty();
 
   AccessRun(Path directory) {
@@ -58,18 +63,19 @@ final class AccessRun {
     AccessFixtures.addTrusted(users, "boss", PASSWORD);
     return with(
         AccessFixtures.authenticator(
-            AccessFixtures.access(Optional.of(users), Optional.empty()),
+            AccessFixtures.access(Optional.of(users)),
+ PluginLogins.NONE,
             follower,
             System::nanoTime));
   }
 
-  /** Adds an authentication hook. */
+  /** Adds a hook for logins. */
   AccessRun withHook(HookServer server, Duration timeout) throws IOException {
+    ZoneMtaHooks logins = ZoneMtaHooks.auth(server.config("/", timeout));
+    open.push(logins);
     return with(
         AccessFixtures.authenticator(
-            AccessFixtures.access(Optional.empty(), Optional.of(server.config("/", timeout))),
-            follower,
-            System::nanoTime));
+            AccessFixtures.access(Optional.empty()), new HookLogins(logins), follower, System::nanoTime));
   }
 
   private AccessRun with(Authenticator made) {
@@ -85,12 +91,15 @@ final class AccessRun {
     return this;
   }
 
-  /** Adds a message hook. */
+  /** Adds a hook for senders. */
   AccessRun withConfig(HookServer server) {
-    MessageHook made =
-        new MessageHook(server.config("/config", TIMEOUT), _ -> Optional.empty(), choice -> choice);
+    return withConfig(server.config("/config", TIMEOUT));
+  }
+
+  AccessRun withConfig(HttpHookConfig config) {
+    ZoneMtaHooks made = ZoneMtaHooks.sender(config);
     open.push(made);
-    hook = Optional.of(made);
+    hooks = made;
     return this;
   }
 
@@ -109,7 +118,8 @@ final class AccessRun {
         new Listener(
             settings -> {
               settings.auth = auth;
-              settings.security = new ListenerSecurity(authenticator, identity, hook);
+              settings.security = new ListenerSecurity(authenticator, identity);
+              settings.hooks = hooks;
               more.accept(settings);
             });
     open.push(listener);

@@ -3,14 +3,13 @@ package io.mailraft.ingress.smtp;
 import static io.mailraft.ingress.smtp.AccessRun.ALICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.value.Cidr;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.node.ListenerAuth;
-import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.security.auth.BrokenAnswers;
 import io.mailraft.security.auth.HookServer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Message hook ({@code access.config}) for messages by SMTP. */
+/** Sender checks in the format of ZoneMTA's http-config, for messages by SMTP. */
 class ConfigHookTest {
   private static final String CONTENT = "Subject: x\r\n\r\nbody\r\n.\r\n";
 
@@ -49,7 +48,7 @@ class ConfigHookTest {
   }
 
   @Test
-  void it_is_told_everything_that_the_seed_tells() throws Exception {
+  void the_request_has_the_fields_of_zonemta() throws Exception {
     Listener listener = run.withUsers().withConfig(server).listen(ListenerAuth.OPTIONAL);
     RawClient client = listener.greeted();
     client.ask("AUTH PLAIN " + ALICE, "235 ");
@@ -67,6 +66,20 @@ class ConfigHookTest {
             "user=alice");
     assertThat(client.data(CONTENT)).startsWith("250 ");
     assertThat(server.asked).hasSize(1);
+  }
+
+  @Test
+  void the_request_has_the_client_name_that_a_proxy_has_sent() throws Exception {
+    RawClient client =
+        run.withConfig(server)
+            .listen(
+                ListenerAuth.OPTIONAL,
+                settings -> settings.xclient = List.of(Cidr.parse("127.0.0.1/32")))
+            .greeted();
+    client.ask("XCLIENT ADDR=192.0.2.7 NAME=web.example", "220 ");
+    client.ask("HELO web", "250 ");
+    client.ask("MAIL FROM:<a@b.example>", "250 ");
+    assertThat(server.asked.getFirst().body()).contains("origin=192.0.2.7&originhost=web.example&");
   }
 
   @Test
@@ -179,10 +192,8 @@ class ConfigHookTest {
             ok + "Transfer-Encoding: chunked\r\n\r\n",
             ok + "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n")) {
       // A new listener for each answer, because the circuit breaker would soon skip the calls.
-      try (BrokenAnswers broken = new BrokenAnswers();
-          MessageHook hook =
-              new MessageHook(broken.config(), _ -> Optional.empty(), choice -> choice)) {
-        run.hook = Optional.of(hook);
+      try (BrokenAnswers broken = new BrokenAnswers()) {
+ run.withConfig(broken.config());
         RawClient client = run.listen(ListenerAuth.OPTIONAL).greeted();
         broken.answer(answer, false);
         client.ask("MAIL FROM:<a@b.example>", "451 4.3.0 ");
@@ -201,17 +212,15 @@ class ConfigHookTest {
         "HTTP/1.0 200 OK\r\n\r\n{}"
       })
   void a_complete_answer_without_a_decision_admits(String answer) throws Exception {
-    try (BrokenAnswers simple = new BrokenAnswers();
-        MessageHook hook =
-            new MessageHook(simple.config(), _ -> Optional.empty(), choice -> choice)) {
-      run.hook = Optional.of(hook);
+    try (BrokenAnswers simple = new BrokenAnswers()) {
+ run.withConfig(simple.config());
       simple.answer(answer, false);
       run.listen(ListenerAuth.OPTIONAL).greeted().ask("MAIL FROM:<a@b.example>", "250 ");
     }
   }
 
   @Test
-  void what_it_cannot_say_is_a_reason_to_come_again() throws Exception {
+  void an_invalid_answer_is_a_temporary_error() throws Exception {
     Listener listener = listener();
     RawClient client = listener.greeted();
     for (String nonsense :

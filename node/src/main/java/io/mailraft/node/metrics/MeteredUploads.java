@@ -34,7 +34,7 @@ public final class MeteredUploads implements MessageSubmission {
     /**
      * Called when a message was accepted.
      *
-     * @param took time since the end of the content: routing, message hook, quotas, commit
+     * @param took time since the end of the content: routing, hooks, quotas, commit
      */
     void accepted(
         MessageId id, Envelope envelope, List<Recipient> recipients, long bytes, Duration took);

@@ -2,6 +2,7 @@ package io.mailraft.ingress.smtp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
@@ -45,11 +46,11 @@ public final class SmtpParsers {
   public static boolean login(byte[] input) throws IOException {
     try (Authenticator authenticator =
         AccessFixtures.authenticator(
-            AccessFixtures.access(Optional.empty(), Optional.empty()), WATCHER, System::nanoTime)) {
+            AccessFixtures.access(Optional.empty()), PluginLogins.NONE, WATCHER, System::nanoTime)) {
       Settings settings = new Settings();
       settings.auth = new ListenerAuth(true, true);
       settings.security =
-          new ListenerSecurity(Optional.of(authenticator), Optional.empty(), Optional.empty());
+          new ListenerSecurity(Optional.of(authenticator), Optional.empty());
       return session(input, settings).contains("\r\n535 ");
     }
   }

@@ -84,13 +84,11 @@ final class CredentialsTest {
   void hooks_and_webhooks_authenticate_with_a_stored_secret() throws Exception {
     String settings =
         """
-        access:
-          auth: { url: "URL/auth", KEY }
-          config: { url: "URL/config", KEY }
         hooks:
           http:
+            auth: { url: "URL/auth", events: [auth], format: zonemta, KEY }
+            config: { url: "URL/config", events: [sender], format: zonemta, KEY }
             json: { url: "URL/json", events: [sender], KEY }
-            old: { url: "URL/old", events: [sender], format: zonemta, KEY }
         webhooks:
           endpoints:
             shop: { url: "URL/events", secret: signing, allowedNetworks: [127.0.0.0/8], KEY }
@@ -112,7 +110,7 @@ final class CredentialsTest {
       assertThat(call(node, "ann", "GET", "/v1/messages")).doesNotContain("Bearer one");
       Await.until(
           TIMEOUT, "the webhook", () -> node.accepts("more") && keys.containsKey("/events"));
-      assertThat(keys).containsOnlyKeys("/auth", "/config", "/json", "/old", "/events");
+      assertThat(keys).containsOnlyKeys("/auth", "/config", "/json", "/events");
       assertThat(keys.values()).containsOnly("Bearer one");
 
       node.secret("shop", "Bearer two");

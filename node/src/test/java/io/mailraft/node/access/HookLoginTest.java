@@ -126,9 +126,12 @@ class HookLoginTest {
   }
 
   @Test
-  void i12_the_authentication_hook_of_a_node_returns_limits_in_headers() throws Exception {
-    try (SigningNode node = node("access: { auth: { url: '%s/zonemta' } }\n")) {
+  void i12_a_hook_in_the_format_of_zonemta_returns_limits_in_headers() throws Exception {
+    try (SigningNode node = node("hooks: { http: { app: { url: '%s/zonemta', events: [auth], format: zonemta } } }\n")) {
       assertLimitsOfTheHook(node);
+      assertThat(node.http("", "/counter/domain/example.net", "").body())
+          .as("a client without an account")
+          .contains("include messages of accounts");
     }
   }
 }

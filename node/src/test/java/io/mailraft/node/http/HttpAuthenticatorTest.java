@@ -3,6 +3,9 @@ package io.mailraft.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.policy.hook.HookLogins;
+import io.mailraft.security.auth.PluginLogins;
+import io.mailraft.policy.hook.ZoneMtaHooks;
 import com.linecorp.armeria.common.HttpResponse;
 import io.grpc.BindableService;
 import io.mailraft.api.admin.AdminGrpc;
@@ -60,6 +63,7 @@ class HttpAuthenticatorTest {
   @TempDir private Path directory;
   private final PeriodicTasks tasks = new PeriodicTasks();
   private final FileWatcher fileWatcher = new FileWatcher("files", tasks);
+  private PluginLogins logins = PluginLogins.NONE;
   private volatile Optional<String> unready = Optional.empty();
   private final Deque<AutoCloseable> open = new ArrayDeque<>(List.of(tasks));
 
@@ -68,6 +72,13 @@ class HttpAuthenticatorTest {
     while (!open.isEmpty()) {
       open.pop().close();
     }
+  }
+
+  /** Lets an application check the logins of the servers that are started afterwards. */
+  private void checkLoginsBy(HookServer server) {
+    ZoneMtaHooks hooks = ZoneMtaHooks.auth(server.config("/", TIMEOUT));
+    open.push(hooks);
+    logins = new HookLogins(hooks);
   }
 
   private HttpServers servers(AccessConfig access, ListenerAuth auth, Optional<TlsIdentity> tls)
@@ -83,7 +94,7 @@ class HttpAuthenticatorTest {
       List<Cidr> proxies)
       throws IOException {
     Authenticator authenticator =
-        AccessFixtures.authenticator(access, fileWatcher, System::nanoTime);
+        AccessFixtures.authenticator(access, logins, fileWatcher, System::nanoTime);
     open.push(authenticator);
     HttpServers servers =
         new HttpServers(
@@ -104,7 +115,7 @@ class HttpAuthenticatorTest {
             new AdminToken(),
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
             () -> unready,
-            new ListenerSecurity(Optional.of(authenticator), tls, Optional.empty()),
+            new ListenerSecurity(Optional.of(authenticator), tls),
             routes ->
                 routes
                     .service(
@@ -123,7 +134,7 @@ class HttpAuthenticatorTest {
   private AccessConfig users() throws IOException {
     Path users = directory.resolve("users");
     AccessFixtures.add(users, "alice", "s3cret");
-    return AccessFixtures.access(Optional.of(users), Optional.empty());
+    return AccessFixtures.access(Optional.of(users));
   }
 
   private static java.net.http.HttpResponse<String> get(
@@ -241,9 +252,10 @@ class HttpAuthenticatorTest {
   @Test
   void too_many_failures_get_429_and_an_unavailable_hook_503() throws Exception {
     try (HookServer server = new HookServer(HookServer.status(401))) {
-      HttpServers servers =
+      checkLoginsBy(server);
+HttpServers servers =
           servers(
-              AccessFixtures.access(Optional.empty(), Optional.of(server.config("/", TIMEOUT))),
+              AccessFixtures.access(Optional.empty()),
               REQUIRED,
               Optional.empty());
       server.answer(HookServer.status(503));
@@ -267,10 +279,11 @@ class HttpAuthenticatorTest {
   @Test
   void clients_behind_a_proxy_are_distinguished_by_x_forwarded_for() throws Exception {
     try (HookServer server = new HookServer(HookServer.status(401))) {
-      HttpServers servers =
+      checkLoginsBy(server);
+HttpServers servers =
           servers(
               AccessFixtures.access(
-                  Optional.empty(), Optional.of(server.config("/", TIMEOUT)), 3, 100),
+                  Optional.empty(), 3, 100),
               ListenerAuth.OPTIONAL,
               Optional.empty(),
               List.of(),

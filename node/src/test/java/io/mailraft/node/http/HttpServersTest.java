@@ -122,7 +122,7 @@ class HttpServersTest {
         new TlsIdentity(
             AccessFixtures.pem(AccessFixtures.certificate(directory.resolve("tls"))),
             new FileWatcher("files", tasks));
-    return new ListenerSecurity(Optional.empty(), Optional.of(identity), Optional.empty());
+    return new ListenerSecurity(Optional.empty(), Optional.of(identity));
   }
 
   private static HttpServers open(ListenerSecurity security, Consumer<ServerBuilder> routes)

@@ -31,7 +31,7 @@ class AcceptSecondsTest {
       upload.write(ByteBuffer.wrap(new byte[10]));
       nanos.addAndGet(Duration.ofSeconds(100).toNanos());
       upload.write(ByteBuffer.wrap(new byte[10]));
-      // Time of routing, message hook and quotas.
+      // Time of routing, hooks and quotas.
       nanos.addAndGet(Duration.ofSeconds(5).toNanos());
       upload.commit(
           Envelope.getDefaultInstance(),

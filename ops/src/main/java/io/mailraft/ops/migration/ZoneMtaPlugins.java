@@ -24,8 +24,8 @@ final class ZoneMtaPlugins {
         continue;
       }
       switch (name) {
-        case "core/http-auth" -> url(path, "access", "auth", "url");
-        case "core/http-config" -> url(path, "access", "config", "url");
+        case "core/http-auth" -> hook(path, "http-auth", "auth");
+        case "core/http-config" -> hook(path, "http-config", "sender");
         case "core/http-bounce" -> webhook(path);
         case "core/email-bounce" -> notifications(path);
         case "core/default-headers" -> headers(path);
@@ -64,8 +64,15 @@ final class ZoneMtaPlugins {
     }
   }
 
-  private void url(String path, String... target) {
-    keys.text(path, "url").ifPresent(url -> result.node().set(url, target));
+  private void hook(String path, String name, String event) {
+    keys.text(path, "url")
+        .ifPresent(
+            url -> {
+              result.cluster().set(url, "hooks", "http", name, "url");
+              result.cluster().set("zonemta", "hooks", "http", name, "format");
+              result.cluster().set(List.of(event), "hooks", "http", name, "events");
+              result.task("Apply cluster.yaml before clients send mail, because it has the hooks.");
+            });
   }
 
   private void webhook(String path) {

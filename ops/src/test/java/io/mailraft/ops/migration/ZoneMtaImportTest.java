@@ -83,6 +83,12 @@ final class ZoneMtaImportTest {
         ["core/http-bounce"]
         enabled = "main"
         url = "http://localhost:12080/report-bounce"
+        ["core/http-auth"]
+        enabled = "receiver"
+        url = "http://localhost:12080/test-auth"
+        ["core/http-config"]
+        enabled = ["main", "receiver"]
+        url = "http://localhost:12080/get-config"
         ["core/srs"]
         enabled = "sender"
         secret = "a cat"
@@ -111,6 +117,9 @@ final class ZoneMtaImportTest {
             "rspamd: 'http://localhost:11333'",
             "domain: srs.example.com")
         .doesNotContain("topsecret", "a cat");
+    assertThat(document.hooks().http())
+        .map(hook -> hook.format() + " " + hook.events() + " " + hook.url().getPath())
+        .containsExactly("ZONEMTA [AUTH] /test-auth", "ZONEMTA [SENDER] /get-config");
     assertThat(document.webhooks().endpoints()).containsOnlyKeys("bounces");
     assertThat(imported.tasks())
         .anyMatch(task -> task.endsWith("mailraft secret set relay-shop"))

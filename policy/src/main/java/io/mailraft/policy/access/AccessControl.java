@@ -2,7 +2,6 @@ package io.mailraft.policy.access;
 
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
-import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccountStore;
@@ -13,14 +12,13 @@ import io.mailraft.security.auth.ConsoleSessions;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.TlsIdentity;
-import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Authenticator, message hook and TLS certificates of a node. Its listeners share them. */
+/** Authenticator and TLS certificates of a node. Its listeners share them. */
 public final class AccessControl implements AutoCloseable {
   private final FileWatcher watcher;
   private final PeriodicTasks tasks;
@@ -29,23 +27,19 @@ public final class AccessControl implements AutoCloseable {
   private final LastLogins lastLogins;
 
   private final Authenticator authenticator;
-  private final Optional<MessageHook> hook;
   private final Map<ListenerCertificate, TlsIdentity> identities = new HashMap<>();
 
   /**
    * Reads the users file, if there is one.
    *
-   * @param dkimKeys storage of the DKIM keys that the message hook returns
    * @param entries store with the accounts of the cluster
    * @param plugins logins that hooks of the cluster document check
    * @throws IOException if the file is invalid or unreadable; the message names file and line
    */
   public AccessControl(
       AccessConfig config,
-      MessageHook.KeyStorage dkimKeys,
       KeyValueStore entries,
       PluginLogins plugins,
-      StoredSecrets secrets,
       PeriodicTasks tasks,
       InstantSource clock)
       throws IOException {
@@ -54,13 +48,12 @@ public final class AccessControl implements AutoCloseable {
     this.cluster = new ClusterAccounts(entries);
 
     this.authenticator =
-        new Authenticator(config, watcher, cluster, plugins, secrets, clock, System::nanoTime);
+        new Authenticator(config, watcher, cluster, plugins, clock, System::nanoTime);
 
     this.accounts = new AccountStore(entries, cluster, authenticator::accounts, authenticator::isInUsersFile, clock);
 
     this.lastLogins = new LastLogins(entries, cluster, clock);
     authenticator.onLogin(lastLogins::onLogin);
-    hook = config.config().map(url -> new MessageHook(url, secrets, dkimKeys));
   }
 
   /** Starts to use the accounts of the cluster. The queue must have been started. */
@@ -79,7 +72,7 @@ public final class AccessControl implements AutoCloseable {
     return accounts;
   }
 
-  /** Returns whether there are accounts, in the cluster, in the users file or behind the hook. */
+  /** Returns whether there are accounts, in the cluster, in the users file or behind a hook. */
   public boolean hasAccounts() {
     return authenticator.hasAccounts();
   }
@@ -96,7 +89,7 @@ public final class AccessControl implements AutoCloseable {
    * @throws IOException if these files cannot be used
    */
   public ListenerSecurity security(Optional<ListenerCertificate> files) throws IOException {
-    return new ListenerSecurity(Optional.of(authenticator), identity(files), hook);
+    return new ListenerSecurity(Optional.of(authenticator), identity(files));
   }
 
   /**
@@ -105,11 +98,6 @@ public final class AccessControl implements AutoCloseable {
    */
   public boolean trustsRouting(String account) {
     return authenticator.trustsRouting(account);
-  }
-
-  /** Returns the hook that decides about each message ({@code access.config}). */
-  public Optional<MessageHook> hook() {
-    return hook;
   }
 
   /** Returns the certificate of a listener. Listeners with the same files share one object. */
@@ -131,6 +119,5 @@ public final class AccessControl implements AutoCloseable {
     authenticator.close();
 
     cluster.close();
-    hook.ifPresent(MessageHook::close);
   }
 }

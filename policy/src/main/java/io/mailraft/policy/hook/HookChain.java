@@ -1,5 +1,6 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.security.account.Credentials;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.plugin.AttemptHook;
@@ -45,8 +46,8 @@ public final class HookChain implements AutoCloseable {
   private final AtomicInteger users = new AtomicInteger(1);
 
   private final List<Entry<ConnectHook>> connect;
-  private final List<Entry<AuthenticationHook>> authentication;
-  private final List<Entry<SenderHook>> sender;
+  private final List<BoundHook> authentication;
+  private final List<BoundHook> sender;
   private final List<Entry<RecipientHook>> recipient;
   private final List<Entry<HeaderHook>> headers;
   private final List<Entry<ContentHook>> content;
@@ -73,8 +74,8 @@ public final class HookChain implements AutoCloseable {
     hooks.forEach(BoundHook::retain);
     this.spool = spool;
     this.connect = select(hooks, ConnectHook.class);
-    this.authentication = select(hooks, AuthenticationHook.class);
-    this.sender = select(hooks, SenderHook.class);
+    this.authentication = either(hooks, AuthenticationHook.class, ZoneMtaLogin.class);
+    this.sender = either(hooks, SenderHook.class, ZoneMtaSender.class);
     this.recipient = select(hooks, RecipientHook.class);
     this.headers = select(hooks, HeaderHook.class);
     this.content = select(hooks, ContentHook.class);
@@ -87,6 +88,13 @@ public final class HookChain implements AutoCloseable {
     return hooks.stream()
         .filter(bound -> type.isInstance(bound.hook()))
         .map(bound -> new Entry<>(bound, type.cast(bound.hook())))
+        .toList();
+  }
+
+  /** Returns the hooks of an event for which ZoneMTA's interface has more than that of plugins. */
+  private static List<BoundHook> either(List<BoundHook> hooks, Class<?> plugin, Class<?> zoneMta) {
+    return hooks.stream()
+        .filter(bound -> plugin.isInstance(bound.hook()) || zoneMta.isInstance(bound.hook()))
         .toList();
   }
 
@@ -125,6 +133,11 @@ public final class HookChain implements AutoCloseable {
   /** Returns whether hooks check logins. */
   public boolean hasAuthenticationHooks() {
     return !authentication.isEmpty();
+  }
+
+  /** Returns whether a hook gets a token {@code NAME.PASSWORD} as a name and its password. */
+  boolean splitsTokens() {
+    return authentication.stream().anyMatch(bound -> bound.hook() instanceof AuthenticationHook);
   }
 
   /** Returns whether hooks decide about senders. */
@@ -169,28 +182,36 @@ public final class HookChain implements AutoCloseable {
   /**
    * Calls the hooks for a sender.
    *
+   * @param clientHost DNS name of the client, or its address in brackets
+   * @param smtpUtf8 whether the message may have non-ASCII addresses
    * @param before decision so far
    * @throws HookException if the sender is refused
    */
-  public HookDecision sender(Client client, String address, HookDecision before)
+  public HookDecision sender(
+      Client client, String clientHost, String address, boolean smtpUtf8, HookDecision before)
       throws HookException {
     HookDecision decision = before;
-    for (Entry<SenderHook> entry : sender) {
+    for (BoundHook bound : sender) {
       String current = decision.sender().orElse(address);
-      if (entry.hook() instanceof ZoneMtaSender application) {
-        decision = ask(entry.bound(), application, client, current, decision);
+      if (bound.hook() instanceof ZoneMtaSender application) {
+        decision =
+            merge(
+                decision,
+                bound.call(client.listener(), () -> application.ask(client, clientHost, current)));
       } else {
-        decision = decide(List.of(entry), client, decision, hook -> hook.sender(client, current));
+        decision =
+            decide(
+                select(List.of(bound), SenderHook.class),
+                client,
+                decision,
+                hook -> hook.sender(client, current));
       }
     }
-    return decision;
+    return decision.checked(smtpUtf8);
   }
 
-  private static HookDecision ask(
-      BoundHook hook, ZoneMtaSender application, Client client, String address, HookDecision before)
+  private static HookDecision merge(HookDecision before, Optional<ZoneMtaSender.Answer> answer)
       throws HookException {
-    Optional<ZoneMtaSender.Answer> answer =
-        hook.call(client.listener(), () -> application.ask(client, address));
     if (answer.isEmpty()) {
       return before;
     }
@@ -205,24 +226,32 @@ public final class HookChain implements AutoCloseable {
    *
    * @throws HookException if a hook is unavailable
    */
-  public LoginResult authenticate(Client client, String user, String password)
-      throws HookException {
-    for (Entry<AuthenticationHook> entry : authentication) {
+  LoginResult authenticate(Client client, Credentials credentials) throws HookException {
+    for (BoundHook bound : authentication) {
       LoginResult result =
-          entry
-              .bound()
-              .call(
-                  client.listener(),
-                  () ->
-                      Objects.requireNonNull(
-                          entry.hook().authenticate(client, user, password),
-                          "the hook returned null"))
+          bound
+              .call(client.listener(), () -> login(bound.hook(), client, credentials))
               .orElse(LoginResult.UNKNOWN);
       if (!(result instanceof LoginResult.Unknown)) {
         return result;
       }
     }
     return LoginResult.UNKNOWN;
+  }
+
+  private static LoginResult login(Object hook, Client client, Credentials credentials)
+      throws Exception {
+    if (hook instanceof ZoneMtaLogin application) {
+      return application.authenticate(credentials, client.protocol());
+    }
+    Optional<Credentials.Password> login = credentials.asPassword();
+    if (login.isEmpty()) {
+      return LoginResult.UNKNOWN;
+    }
+    return Objects.requireNonNull(
+        ((AuthenticationHook) hook)
+            .authenticate(client, login.get().name(), login.get().password()),
+        "the hook returned null");
   }
 
   /**

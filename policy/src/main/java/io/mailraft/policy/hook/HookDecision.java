@@ -54,10 +54,10 @@ public record HookDecision(
    * @param smtpUtf8 whether the message may have non-ASCII addresses
    * @throws HookException if the new sender needs SMTPUTF8 and the message does not allow it
    */
-  public HookDecision checked(boolean smtpUtf8) throws HookException {
+  HookDecision checked(boolean smtpUtf8) throws HookException {
     if (!smtpUtf8 && sender.filter(text -> text.chars().anyMatch(c -> c > '~')).isPresent()) {
       LOG.warn(
-          "message refused: access.config returned a sender that needs SMTPUTF8, but the client did"
+          "message refused: a hook returned a sender that needs SMTPUTF8, but the client did"
               + " not declare it");
       throw HookException.unavailable();
     }

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Parser of the JSON answers of the message hook. Ignores unknown fields. */
+/** Parser of the JSON answers of ZoneMTA's http-config. Ignores unknown fields. */
 final class HookDecisionReader {
   private static final int KEYS_MAX = 8;
   private static final int KEY_CHARS_MAX = 8 << 10;

@@ -19,15 +19,9 @@ public final class HookException extends Exception {
 
   private final int code;
   private final String enhanced;
-  private final boolean unavailable;
 
   private HookException(int code, String enhanced, String text) {
-    this(code, enhanced, text, false);
-  }
-
-  private HookException(int code, String enhanced, String text, boolean unavailable) {
     super(text);
-    this.unavailable = unavailable;
     this.code = code;
     this.enhanced = enhanced;
   }
@@ -80,12 +74,7 @@ public final class HookException extends Exception {
   /** Creates the exception for an unavailable application or an invalid answer. */
   static HookException unavailable() {
     return new HookException(
-        451, "4.3.0", "Message policy is temporarily unavailable, try again later", true);
-  }
-
-  /** Returns whether no hook has decided, because one of them is unavailable. */
-  boolean isUnavailable() {
-    return unavailable;
+        451, "4.3.0", "Message policy is temporarily unavailable, try again later");
   }
 
   /** Returns the SMTP reply code. */

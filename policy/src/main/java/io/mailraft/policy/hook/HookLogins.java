@@ -5,7 +5,6 @@ import io.mailraft.plugin.LoginResult;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
 import io.mailraft.security.account.Credentials;
-import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.auth.AuthResult;
 import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.Transport;
@@ -32,8 +31,15 @@ public record HookLogins(Supplier<HookChain> hooks) implements PluginLogins {
   }
 
   @Override
+  public boolean splitsTokens() {
+    try (HookChain chain = hooks.get()) {
+      return chain.splitsTokens();
+    }
+  }
+
+  @Override
   public CompletableFuture<AuthResult> authenticate(
-      Password credentials, InetAddress client, Transport transport) {
+      Credentials credentials, InetAddress client, Transport transport) {
     CompletableFuture<AuthResult> result = new CompletableFuture<>();
     // Callers can be event loops. Each waiting login belongs to a session or request.
     Thread.ofVirtual()
@@ -50,10 +56,10 @@ public record HookLogins(Supplier<HookChain> hooks) implements PluginLogins {
   }
 
   private static AuthResult ask(
-      HookChain chain, Password credentials, InetAddress address, Transport transport) {
+      HookChain chain, Credentials credentials, InetAddress address, Transport transport) {
     Client client = new Client(transport.name(), address, transport.name(), "", "", "");
     try {
-      return switch (chain.authenticate(client, credentials.name(), credentials.password())) {
+      return switch (chain.authenticate(client, credentials)) {
         case LoginResult.Accepted(String account, List<String> domains, List<String> zones) ->
             Credentials.isName(account)
                 ? new AuthResult.Accepted(

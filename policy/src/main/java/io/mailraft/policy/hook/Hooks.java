@@ -1,7 +1,6 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.hook.HookConfig;
 import io.mailraft.config.hook.HookLimits;
 import io.mailraft.config.hook.HookLimits.OnError;
 import io.mailraft.config.hook.HttpHookConfig;
@@ -17,7 +16,6 @@ import io.mailraft.policy.scan.ContentChecks;
 import io.mailraft.policy.script.Script;
 import io.mailraft.policy.script.ScriptException;
 import io.mailraft.policy.srs.SrsSenders;
-import io.mailraft.security.auth.AuthHook;
 import io.mailraft.security.secrets.StoredSecrets;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -50,7 +48,7 @@ public final class Hooks implements AutoCloseable {
   private final StoredSecrets secrets;
   private final ContentChecks checks;
   private final SrsSenders forwarded;
-  private final MessageHook.KeyStorage dkimKeys;
+  private final DkimKeyStorage dkimKeys;
   private final MeterRegistry metrics;
   private final BlockingQueue<ClusterDocumentSettings> documents = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> firstApplied = new CompletableFuture<>();
@@ -86,7 +84,7 @@ public final class Hooks implements AutoCloseable {
       StoredSecrets secrets,
       ContentChecks checks,
       SrsSenders forwarded,
-      MessageHook.KeyStorage dkimKeys,
+      DkimKeyStorage dkimKeys,
       MeterRegistry metrics) {
     this.node = node;
     this.spool = spool;
@@ -244,15 +242,13 @@ public final class Hooks implements AutoCloseable {
           .map(event -> bind(config.name(), policy.hook(event), config.limits(), policy))
           .toList();
     }
-    HookConfig address = config.endpoint();
-    String key = "hooks.http." + config.name();
     List<BoundHook> hooks = new ArrayList<>();
     for (Event event : config.events()) {
       if (event == Event.AUTH) {
-        ZoneMtaLogin login = new ZoneMtaLogin(new AuthHook(key, address, secrets));
+        ZoneMtaLogin login = new ZoneMtaLogin(config, secrets);
         hooks.add(bind(config.name(), login, config.limits(), login));
       } else {
-        ZoneMtaSender sender = new ZoneMtaSender(new MessageHook(key, address, secrets, dkimKeys));
+        ZoneMtaSender sender = new ZoneMtaSender(config, secrets, dkimKeys);
         hooks.add(bind(config.name(), sender, config.limits(), sender));
       }
     }

@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ExecutionException;
 
 /**
  * Application that decides about mail by HTTP. Each event is a POST request with a JSON object. The
@@ -45,7 +44,7 @@ final class HttpPolicy implements AutoCloseable {
   }
 
   HttpPolicy(HttpHookConfig config, StoredSecrets secrets) {
-    this.client = new HookClient("hooks.http." + config.name(), config.endpoint(), secrets);
+    this.client = new HookClient(config, secrets);
   }
 
   /** Returns the hook for an event. */
@@ -206,19 +205,10 @@ final class HttpPolicy implements AutoCloseable {
       fields.writeTo(json);
       json.writeEndObject();
     }
-    HttpRequest request =
+    return client.call(
         HttpRequest.newBuilder(client.url())
             .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteArray()))
-            .build();
-    try {
-      return client.call(request).get();
-    } catch (ExecutionException e) {
-      throw new IOException(String.valueOf(e.getCause()), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    }
+            .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteArray())));
   }
 
   @Override

@@ -1,19 +1,26 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.security.auth.HookClient;
+import io.mailraft.config.hook.HttpHookConfig;
+import java.net.http.HttpRequest;
+import java.net.InetAddress;
+import io.mailraft.security.secrets.StoredSecrets;
 import io.mailraft.plugin.Client;
-import io.mailraft.plugin.Decision;
-import io.mailraft.plugin.SenderHook;
 import java.io.IOException;
+import com.linecorp.armeria.common.QueryParams;
 
 /**
- * Application with the interface of ZoneMTA's plugin http-config. Its answers can contain more than
- * a {@link Decision}: another sender, and DKIM keys.
+ * Application with the interface of ZoneMTA's plugin http-config. It gets a form by POST for each
+ * message, and answers with JSON. The answer can contain more than the decision of other hooks:
+ * another sender, and DKIM keys.
  */
-final class ZoneMtaSender implements SenderHook, AutoCloseable {
-  private final MessageHook hook;
+final class ZoneMtaSender implements AutoCloseable {
+  private final HookClient client;
+  private final DkimKeyStorage keys;
 
-  ZoneMtaSender(MessageHook hook) {
-    this.hook = hook;
+  ZoneMtaSender(HttpHookConfig config, StoredSecrets secrets, DkimKeyStorage keys) {
+    this.client = new HookClient(config, secrets);
+    this.keys = keys;
   }
 
   /** Result of a call. */
@@ -28,36 +35,49 @@ final class ZoneMtaSender implements SenderHook, AutoCloseable {
   /**
    * Calls the application.
    *
-   * @throws IOException if the application is unavailable
+   * @param clientHost DNS name of the client, or its address in brackets
+   * @param sender reverse path without brackets; empty for the null sender
+   * @throws IOException if the application is unavailable, or its answer is invalid; the message
+   *     does not quote the answer, which can contain a private key
    */
-  Answer ask(Client client, String sender) throws IOException {
-    String address = client.address().getHostAddress();
-    try {
-      return new Answer.Accepted(
-          hook.call(
-              new HookRequest(
-                  sender,
-                  address,
-                  "[" + address + "]",
-                  client.helo(),
-                  client.protocol(),
-                  client.account())));
-    } catch (HookException e) {
-      if (e.isUnavailable()) {
-        throw new IOException("no valid answer; the line before has the reason", e);
-      }
-      return new Answer.Refused(e);
+  Answer ask(Client by, String clientHost, String sender) throws IOException {
+    // Without the scope id of an IPv6 address.
+    InetAddress origin = InetAddress.getByAddress(by.address().getAddress());
+    QueryParams form =
+        QueryParams.builder()
+            .add("from", sender)
+            .add("origin", origin.getHostAddress())
+            .add("originhost", clientHost)
+            .add("transhost", by.helo())
+            .add("transtype", by.protocol())
+            .add("user", by.account())
+            .build();
+    HookClient.Answer answer =
+        client.call(
+            HttpRequest.newBuilder(client.url())
+                .header("Content-Type", "application/x-www-form-urlencoded")
+                .POST(HttpRequest.BodyPublishers.ofString(form.toQueryString())));
+    if (!answer.isSuccess()) {
+      throw new IOException("status " + answer.status() + "; expected 2xx");
     }
-  }
-
-  /** Not called: {@link HookChain} uses the complete answer. */
-  @Override
-  public Decision sender(Client client, String sender) {
-    throw new UnsupportedOperationException("use ask");
+    if (answer.body().length == 0 && answer.mayBeCutOff()) {
+      throw new IOException(
+          "empty answer that may have broken off; send Content-Length: 0, status 204 or an empty"
+              + " JSON object");
+    }
+    try {
+      HookDecision decision = HookDecisionReader.read(answer.body());
+      return new Answer.Accepted(
+          decision.dkim().isPresent()
+              ? decision.withDkim(keys.store(decision.dkim().get()))
+              : decision);
+    } catch (HookException refusal) {
+      return new Answer.Refused(refusal);
+    }
   }
 
   @Override
   public void close() {
-    hook.close();
+    client.close();
   }
 }

@@ -295,7 +295,7 @@ public final class AccountStore {
           Reason.LIMIT,
           "a cluster has at most "
               + ClusterAccounts.ACCOUNTS_MAX
-              + " accounts; use access.auth for more");
+              + " accounts; use a hook with the event auth for more");
     }
   }
 

@@ -37,6 +37,22 @@ public sealed interface Credentials {
     };
   }
 
+  /**
+   * Returns the name and the password. A token is read as {@code NAME.PASSWORD}, with the last dot
+   * between them; the result is empty if it has no dot.
+   */
+  default Optional<Password> asPassword() {
+    return switch (this) {
+      case Password given -> Optional.of(given);
+      case Token(String text) -> {
+        int dot = text.lastIndexOf('.');
+        yield dot < 0
+            ? Optional.empty()
+            : Optional.of(new Password(text.substring(0, dot), text.substring(dot + 1)));
+      }
+    };
+  }
+
   /** Returns whether the text is a valid account name. */
   public static boolean isName(String text) {
     return !text.isEmpty()

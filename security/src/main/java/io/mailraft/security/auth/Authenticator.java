@@ -16,7 +16,6 @@ import io.mailraft.security.account.PasswordHash;
 import io.mailraft.security.account.ReservedDomains;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.LoginLimiter.Login;
-import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks credentials. An account of the cluster comes before one of the users file with the same
- * name. The hook {@code access.auth}, or else the hooks of the cluster document, decide about all
+ * name. The hooks of the cluster document, decide about all
  * other names.
  *
  * <p>The limits on password guessing ({@link LoginLimiter}) apply first. If a client sends equal
@@ -72,7 +71,6 @@ public final class Authenticator implements AutoCloseable {
 
   private final InstantSource clock;
   private final Optional<UsersFile> users;
-  private final Optional<AuthHook> hook;
   private final PluginLogins plugins;
   private final LoginLimiter limiter;
   private final AsyncCache<ByteBuffer, AuthResult> results;
@@ -104,7 +102,6 @@ public final class Authenticator implements AutoCloseable {
       FileWatcher watcher,
       ClusterAccounts cluster,
       PluginLogins plugins,
-      StoredSecrets secrets,
       InstantSource clock,
       LongSupplier nanoTime)
       throws IOException {
@@ -135,7 +132,6 @@ public final class Authenticator implements AutoCloseable {
     } else {
       users = Optional.empty();
     }
-    hook = config.auth().map(url -> new AuthHook("access.auth", url, secrets));
   }
 
   /** Returns the sessions of the web console; empty without a cluster. */
@@ -148,9 +144,14 @@ public final class Authenticator implements AutoCloseable {
     loginListener = listener;
   }
 
-  /** Returns whether there are accounts, in the cluster, in the users file or behind the hook. */
+  /** Returns whether there are accounts, in the cluster, in the users file or behind a hook. */
   public boolean hasAccounts() {
-    return users.isPresent() || hasHook() || cluster.count() > 0;
+    return hasExternalAccounts() || cluster.count() > 0;
+  }
+
+  /** Returns whether a users file is set, or a hook checks logins. */
+  public boolean hasExternalAccounts() {
+    return users.isPresent() || plugins.exist();
   }
 
   /** Returns the domains that accounts have; empty before the accounts have been read. */
@@ -170,10 +171,6 @@ public final class Authenticator implements AutoCloseable {
   /** Returns whether the users file has an account, which one of the cluster may hide. */
   public boolean isInUsersFile(String name) {
     return users.flatMap(file -> file.find(name)).isPresent();
-  }
-
-  private boolean hasHook() {
-    return hook.isPresent() || plugins.exist();
   }
 
   /** Checks credentials. The future never completes with an exception. */
@@ -372,11 +369,8 @@ public final class Authenticator implements AutoCloseable {
     }
     Optional<Password> local = local(credentials);
     Optional<KnownAccount> account = account(credentials);
-    if (hook.isPresent() && account.isEmpty()) {
-      return hook.get().authenticate(credentials, transport);
-    }
-    if (plugins.exist() && account.isEmpty() && local.isPresent()) {
-      return plugins.authenticate(local.get(), client, transport);
+    if (account.isEmpty() && plugins.exist()) {
+      return plugins.authenticate(credentials, client, transport);
     }
     String password = local.map(Password::password).orElse("");
     // A check of an unknown name takes as long as that of a known one, to hide which names exist.
@@ -439,17 +433,15 @@ public final class Authenticator implements AutoCloseable {
     return switch (credentials) {
       case Password given -> Optional.of(given);
       case Token given -> {
-        int last = given.text().lastIndexOf('.');
-        int end = last;
+        int end = given.text().lastIndexOf('.');
         // Name and password may contain dots. The longest known name applies.
         while (end >= 0 && !isKnownName(given.text(), end)) {
           end = given.text().lastIndexOf('.', end - 1);
         }
-        int dot = end < 0 ? last : end;
-        yield dot < 0
-            ? Optional.empty()
+        yield end < 0
+            ? given.asPassword()
             : Optional.of(
-                new Password(given.text().substring(0, dot), given.text().substring(dot + 1)));
+                new Password(given.text().substring(0, end), given.text().substring(end + 1)));
       }
     };
   }
@@ -461,7 +453,7 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns the name under which failures are counted. Names that differ only in case are one
-   * account. A token counts for the name whose password is checked. Tokens of {@code access.auth}
+   * account. A token counts for the name whose password is checked. Tokens that hooks get as they are
    * have no name: many tokens can begin with the same text, for example the header of a JWT. Each
    * of them counts as an account of its own, like each API key.
    */
@@ -472,7 +464,7 @@ public final class Authenticator implements AutoCloseable {
     }
     return switch (credentials) {
       case Password given -> Quotas.account(given.name());
-      case Token given when hook.isPresent() ->
+      case Token given when plugins.exist() && !plugins.splitsTokens() ->
           account(credentials)
               .map(known -> Quotas.account(known.account().name()))
               .orElse(given.text());
@@ -487,7 +479,7 @@ public final class Authenticator implements AutoCloseable {
   private ByteBuffer digest(Credentials credentials, String site, Transport transport) {
     Optional<ApiKey> apiKey = apiKey(credentials);
     Optional<KnownAccount> known = apiKey.isEmpty() ? account(credentials) : Optional.empty();
-    boolean byTransport = hasHook() && apiKey.isEmpty() && known.isEmpty();
+    boolean byTransport = plugins.exist() && apiKey.isEmpty() && known.isEmpty();
     // A changed account gets another key, so that its earlier logins are not used any more.
     long revision =
         apiKey.map(cluster::revision).orElseGet(() -> known.map(KnownAccount::revision).orElse(0L));
@@ -523,6 +515,5 @@ public final class Authenticator implements AutoCloseable {
   public void close() {
     checks.close();
 
-    hook.ifPresent(AuthHook::close);
   }
 }

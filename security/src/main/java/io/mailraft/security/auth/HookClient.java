@@ -1,7 +1,8 @@
 package io.mailraft.security.auth;
 
+import java.util.concurrent.ExecutionException;
+import io.mailraft.config.hook.HttpHookConfig;
 import com.linecorp.armeria.client.circuitbreaker.CircuitBreaker;
-import io.mailraft.config.hook.HookConfig;
 import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.delivery.tls.Authorities;
 import io.mailraft.delivery.tls.ChainLimits;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -68,15 +68,15 @@ public final class HookClient implements AutoCloseable {
     }
   }
 
-  /** Creates a client for one hook, whose name is for error messages. */
-  public HookClient(String name, HookConfig config, StoredSecrets secrets) {
+    /** Creates a client for one hook. */
+  public HookClient(HttpHookConfig config, StoredSecrets secrets) {
     this.secretHeaders = config.secretHeaders();
     this.secrets = secrets;
-    this.timeout = config.timeout();
+    this.timeout = config.limits().timeout();
     this.url = withPath(config.url());
     this.client = httpClient().connectTimeout(timeout).build();
     this.breaker =
-        CircuitBreaker.builder(name)
+        CircuitBreaker.builder("hooks.http." + config.name())
             .minimumRequestThreshold(BREAKER_CALLS_MIN)
             .failureRateThreshold(BREAKER_FAILURE_RATE)
             .circuitOpenWindow(BREAKER_OPEN_TIME)
@@ -106,32 +106,27 @@ public final class HookClient implements AutoCloseable {
   }
 
   /**
-   * Sends a request with the secret header fields. The future fails if a secret is missing, or no
-   * complete answer arrives within the timeout.
+   * Sends a request with the secret header fields, and waits for the answer. Must not run on an
+   * event loop.
+   *
+   * @throws IOException if a secret is missing, or no complete answer arrives within the timeout
    */
-  public CompletableFuture<Answer> call(HttpRequest request) {
-    // The caller can be an event loop, which must not read the database.
-    return secretHeaders.secrets().isEmpty()
-        ? send(request)
-        : CompletableFuture.supplyAsync(() -> withSecrets(request), Thread::startVirtualThread)
-            .thenCompose(this::send);
-  }
-
-  private HttpRequest withSecrets(HttpRequest request) {
-    HttpRequest.Builder copy = HttpRequest.newBuilder(request, (_, _) -> true);
-    try {
-      secrets.values(secretHeaders).forEach(copy::setHeader);
-    } catch (IOException e) {
-      throw new CompletionException(e);
+  public Answer call(HttpRequest.Builder request) throws IOException {
+    secrets.values(secretHeaders).forEach(request::setHeader);
+    if (!breaker.tryRequest()) {
+      throw new IOException("call skipped for some seconds, because many calls have failed");
     }
-    return copy.build();
+    try {
+      return send(request.build()).get();
+    } catch (ExecutionException e) {
+      throw new IOException(String.valueOf(e.getCause()), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
   }
 
   private CompletableFuture<Answer> send(HttpRequest request) {
-    if (!breaker.tryRequest()) {
-      return CompletableFuture.failedFuture(
-          new IOException("call skipped for some seconds, because many calls have failed"));
-    }
     CompletableFuture<HttpResponse<byte[]>> sent =
         client.sendAsync(
             request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), RESPONSE_BYTES_MAX));

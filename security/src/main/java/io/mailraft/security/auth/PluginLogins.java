@@ -1,6 +1,6 @@
 package io.mailraft.security.auth;
 
-import io.mailraft.security.account.Credentials.Password;
+import io.mailraft.security.account.Credentials;
 import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,8 +15,13 @@ public interface PluginLogins {
         }
 
         @Override
+        public boolean splitsTokens() {
+          return false;
+        }
+
+        @Override
         public CompletableFuture<AuthResult> authenticate(
-            Password credentials, InetAddress client, Transport transport) {
+            Credentials credentials, InetAddress client, Transport transport) {
           return CompletableFuture.completedFuture(new AuthResult.Denied());
         }
       };
@@ -24,7 +29,13 @@ public interface PluginLogins {
   /** Returns whether hooks check logins now. */
   boolean exist();
 
+  /**
+   * Returns whether a hook checks a token as {@link Credentials#asPassword a name and its
+   * password}. Other hooks get the token as it is.
+   */
+  boolean splitsTokens();
+
   /** Checks a login of an account that this node does not know. The future never fails. */
   CompletableFuture<AuthResult> authenticate(
-      Password credentials, InetAddress client, Transport transport);
+      Credentials credentials, InetAddress client, Transport transport);
 }

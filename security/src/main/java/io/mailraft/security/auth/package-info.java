@@ -4,7 +4,7 @@
  * <h2>Purpose</h2>
  *
  * {@link io.mailraft.security.auth.Authenticator} verifies credentials with the accounts of the
- * cluster, the users file or the hook {@code access.auth}. {@link
+ * cluster, the users file or hooks. {@link
  * io.mailraft.security.account.AccountStore} changes the accounts of the cluster, and {@link
  * io.mailraft.security.account.ClusterAccounts} is the copy that logins use. {@link
  * io.mailraft.security.auth.ConsoleSessions} are those of the web console. {@link
@@ -20,8 +20,7 @@
  *
  * <h2>Threads</h2>
  *
- * Password hashes are computed on a few platform threads, and hook calls run on Armeria's client
- * threads. Virtual threads watch files, read changed accounts and write the times of logins.
+ * Password hashes are computed on a few platform threads, and hooks are called on their own threads. Virtual threads watch files, read changed accounts and write the times of logins.
  *
  * <h2>Failure</h2>
  *

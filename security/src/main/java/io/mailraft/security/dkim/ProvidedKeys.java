@@ -28,8 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DKIM keys that the operator's application returns with its decision about a message ({@code
- * access.config}). Each key is stored once, and messages contain only its id. Thread-safe.
+ * DKIM keys that the operator's application returns with its decision about a message. Each key is stored once, and messages contain only its id. Thread-safe.
  */
 public final class ProvidedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(ProvidedKeys.class);
@@ -100,7 +99,7 @@ public final class ProvidedKeys {
         DkimKeyPair pair = DkimKeyPair.parse(pem);
         Optional<String> problem = agreement.problem();
         if (problem.isPresent()) {
-          LOG.warn("DKIM key of access.config not stored domain={}: {}", domain, problem.get());
+          LOG.warn("DKIM key of a hook not stored domain={}: {}", domain, problem.get());
           return "";
         }
         StoredDkimKey stored =
@@ -119,7 +118,7 @@ public final class ProvidedKeys {
     } catch (IllegalArgumentException e) {
       throw new IOException("dkim.keys: " + e.getMessage());
     } catch (QueueException e) {
-      LOG.warn("DKIM key of access.config not stored domain={}: {}", domain, e.getMessage());
+      LOG.warn("DKIM key of a hook not stored domain={}: {}", domain, e.getMessage());
       return row.isPresent() ? id : "";
     }
     known.put(id, true);

@@ -3,7 +3,6 @@ package io.mailraft.security.account;
 import java.util.ArrayList;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
-import io.mailraft.config.hook.HookConfig;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.security.auth.Authenticator;
@@ -26,16 +25,14 @@ public final class AccessFixtures {
   private AccessFixtures() {}
 
   /** Returns access settings with defaults for everything else. */
-  public static AccessConfig access(Optional<Path> users, Optional<HookConfig> auth) {
-    return access(users, auth, 20, 100);
+  public static AccessConfig access(Optional<Path> users) {
+    return access(users, 20, 100);
   }
 
   public static AccessConfig access(
-      Optional<Path> users, Optional<HookConfig> auth, int perAddress, int perAccount) {
+      Optional<Path> users, int perAddress, int perAccount) {
     return new AccessConfig(
         users,
-        auth,
-        Optional.empty(),
         Duration.ofSeconds(30),
         perAddress,
         perAccount,
@@ -45,13 +42,12 @@ public final class AccessFixtures {
 
   /** Returns an authenticator of a node whose cluster has no accounts. */
   public static Authenticator authenticator(
-      AccessConfig config, FileWatcher watcher, LongSupplier nanoTime) throws IOException {
+      AccessConfig config, PluginLogins hooks, FileWatcher watcher, LongSupplier nanoTime) throws IOException {
     return new Authenticator(
         config,
         watcher,
         ClusterAccounts.none(),
-        PluginLogins.NONE,
-        _ -> Optional.empty(),
+        hooks,
         InstantSource.system(),
         nanoTime);
   }

@@ -7,13 +7,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.mailraft.config.hook.HookConfig;
-import io.mailraft.config.hook.SecretHeaders;
-import io.mailraft.config.node.AccessConfig;
-import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
-import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
@@ -21,43 +16,25 @@ import io.mailraft.security.account.PasswordHash;
 import io.mailraft.security.account.UsersFile;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
 
-/** Checks of credentials with users file and hook. */
+/** Checks of credentials with a users file. */
 @Tag("slow")
-class AuthenticatorTest {
-  private static final InetAddress HERE = InetAddress.ofLiteral("192.0.2.1");
-  private static final InetAddress THERE = InetAddress.ofLiteral("192.0.2.2");
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration IMPATIENCE = Duration.ofMillis(300);
-
+class AuthenticatorTest extends AuthenticatorCase {
   /** Hash of "U*U", from the tests of the first bcrypt implementation. */
   private static final String BCRYPT =
       "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
@@ -66,63 +43,8 @@ class AuthenticatorTest {
   private static final String ARGON2ID =
       "$argon2id$v=19$m=65536,t=2,p=1$c29tZXNhbHQ$CTFhFdXPJO1aFaMaO6Mm5c8y7cJHAph8ArZWb2GRPPc";
 
-  @TempDir private Path directory;
-  private final PeriodicTasks tasks = new PeriodicTasks();
-  private final FileWatcher follower = new FileWatcher("files", tasks);
-  private final AtomicLong nanoTime = new AtomicLong();
-  private final List<AutoCloseable> open = new ArrayList<>(List.of(tasks));
-
-  @AfterEach
-  void close() throws Exception {
-    for (AutoCloseable one : open) {
-      one.close();
-    }
-  }
-
-  private Path users() {
-    return directory.resolve("users");
-  }
-
-  private Authenticator authenticator(AccessConfig config) throws IOException {
-    Authenticator authenticator = AccessFixtures.authenticator(config, follower, nanoTime::get);
-    open.add(authenticator);
-    return authenticator;
-  }
-
   private Authenticator byFile() throws IOException {
-    return authenticator(AccessFixtures.access(Optional.of(users()), Optional.empty()));
-  }
-
-  private Authenticator byHook(HookConfig hook) throws IOException {
-    return authenticator(AccessFixtures.access(Optional.empty(), Optional.of(hook)));
-  }
-
-  private HookServer server(HookServer.Answer answer) throws IOException {
-    HookServer server = new HookServer(answer);
-    open.add(server);
-    return server;
-  }
-
-  private static AuthResult ask(Authenticator authenticator, String name, String password)
-      throws Exception {
-    return ask(authenticator, new Password(name, password), HERE);
-  }
-
-  private static AuthResult ask(
-      Authenticator authenticator, Credentials credentials, InetAddress from) throws Exception {
-    return ask(authenticator, credentials, from, Transport.SMTP);
-  }
-
-  private static AuthResult ask(
-      Authenticator authenticator, Credentials credentials, InetAddress from, Transport transport)
-      throws Exception {
-    AuthResult result =
-        authenticator
-            .authenticate(credentials, from, transport)
-            .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    return result instanceof AuthResult.Accepted(Account account)
-        ? new AuthResult.Accepted(new Account(account.name(), account.trustRouting()))
-        : result;
+    return authenticator(AccessFixtures.access(Optional.of(users())), PluginLogins.NONE);
   }
 
   private static void await(BooleanSupplier condition) {
@@ -131,10 +53,6 @@ class AuthenticatorTest {
       assertThat(System.nanoTime() - deadline).isNegative();
       LockSupport.parkNanos(10_000_000);
     }
-  }
-
-  private static AuthResult admitted(String name) {
-    return new AuthResult.Accepted(new Account(name, false));
   }
 
   @Test
@@ -251,217 +169,10 @@ class AuthenticatorTest {
   }
 
   @Test
-  void the_application_is_asked_as_the_seed_asks_it() throws Exception {
-    HookServer server = server(HookServer.status(204));
-    Authenticator authenticator = byHook(server.config("/auth?a=b", TIMEOUT));
-    assertThat(ask(authenticator, "alice", "s3cret:\u00e4")).isEqualTo(admitted("alice"));
-    assertThat(ask(authenticator, "alice", "s3cret:\u00e4")).isEqualTo(admitted("alice"));
-    assertThat(server.asked)
-        .containsExactly(
-            new HookServer.Asked(
-                "GET", "/auth?a=b&transport=SMTP", "Basic YWxpY2U6czNjcmV0OsOk", ""));
-    nanoTime.addAndGet(Duration.ofSeconds(31).toNanos());
-    server.answer(HookServer.status(403));
-    assertThat(ask(authenticator, "alice", "s3cret:\u00e4")).isEqualTo(new AuthResult.Denied());
-    assertThat(server.asked).hasSize(2);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {401, 403})
-  void the_application_denies_by_401_and_403(int status) throws Exception {
-    Authenticator authenticator = byHook(server(HookServer.status(status)).config("/", TIMEOUT));
-    assertThat(ask(authenticator, "alice", "x")).isEqualTo(new AuthResult.Denied());
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {301, 302, 400, 404, 407, 429, 500, 501})
-  void any_other_status_is_temporary_and_never_counted(int status) throws Exception {
-    HookServer server = server(HookServer.status(status));
-    Authenticator authenticator = limited(server, 1, 1);
-    for (int i = 0; i < 30; i++) {
-      assertThat(ask(authenticator, "alice", "x" + i)).isEqualTo(new AuthResult.Unavailable());
-    }
-    server.answer(HookServer.status(200));
-    assertThat(ask(authenticator, "alice", "x")).isEqualTo(admitted("alice"));
-  }
-
-  @Test
-  void a_broken_answer_is_temporary_and_never_counted() throws Exception {
-    for (String answer :
-        List.of(
-            "",
-            "HTTP/1.1 401",
-            "HTTP/1.1 401 Unauthorized\r\nContent-Length: 9\r\n\r\nden",
-            "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n",
-            "220 mx.example ESMTP\r\n")) {
-      try (BrokenAnswers broken = new BrokenAnswers()) {
-        broken.answer(answer, false);
-        Authenticator authenticator =
-            authenticator(
-                AccessFixtures.access(Optional.empty(), Optional.of(broken.config()), 1, 1));
-        for (int i = 0; i < 3; i++) {
-          assertThat(ask(authenticator, "alice", "x" + i))
-              .as(answer)
-              .isEqualTo(new AuthResult.Unavailable());
-        }
-      }
-    }
-  }
-
-  @Test
-  void a_token_is_whose_the_application_says() throws Exception {
-    HookServer server =
-        server(
-            exchange -> {
-              exchange.getResponseHeaders().set("X-Authenticated-User", "carol");
-              exchange.sendResponseHeaders(200, -1);
-            });
-    Authenticator authenticator = byHook(server.config("", TIMEOUT));
-    assertThat(ask(authenticator, new Token("opaque"), HERE)).isEqualTo(admitted("carol"));
-    assertThat(server.asked.getFirst().authorization()).isEqualTo("Bearer opaque");
-    server.answer(HookServer.status(200));
-    assertThat(ask(authenticator, new Token("other"), HERE))
-        .isEqualTo(new AuthResult.Unavailable());
-  }
-
-  @Test
-  void accounts_of_the_file_are_not_asked_of_the_application() throws Exception {
-    AccessFixtures.add(users(), "alice", "first");
-    HookServer server = server(HookServer.status(200));
-    Authenticator authenticator =
-        authenticator(
-            AccessFixtures.access(Optional.of(users()), Optional.of(server.config("/", TIMEOUT))));
-    assertThat(ask(authenticator, "alice", "other")).isEqualTo(new AuthResult.Denied());
-    assertThat(server.asked).isEmpty();
-    assertThat(ask(authenticator, "bob", "other")).isEqualTo(admitted("bob"));
-  }
-
-  @Test
-  void an_application_that_is_slow_away_or_endless_is_unavailable() throws Exception {
-    HookServer server = server(HookServer.bytes(100 << 20));
-    assertThat(ask(byHook(server.config("/", TIMEOUT)), "a", "b"))
-        .isEqualTo(new AuthResult.Unavailable());
-    for (int away : List.of(502, 503, 504)) {
-      server.answer(HookServer.status(away));
-      assertThat(ask(byHook(server.config("/", TIMEOUT)), "a", "b"))
-          .isEqualTo(new AuthResult.Unavailable());
-    }
-    server.answer(server.never());
-    assertThat(ask(byHook(server.config("/", IMPATIENCE)), "a", "b"))
-        .isEqualTo(new AuthResult.Unavailable());
-    HookConfig gone = server.config("/", TIMEOUT);
-    server.close();
-    assertThat(ask(byHook(gone), "a", "b")).isEqualTo(new AuthResult.Unavailable());
-  }
-
-  @Test
-  void an_application_that_talks_nonsense_is_soon_left_alone() throws Exception {
-    AtomicInteger calls = new AtomicInteger();
-    try (ServerSocket nonsense = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
-      Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  while (true) {
-                    try (Socket socket = nonsense.accept()) {
-                      calls.incrementAndGet();
-                      socket
-                          .getOutputStream()
-                          .write("* OK IMAP ready\r\n".getBytes(StandardCharsets.US_ASCII));
-                    }
-                  }
-                } catch (IOException e) {
-                  calls.addAndGet(0); // The test has closed the socket.
-                }
-              });
-      Authenticator authenticator =
-          byHook(
-              new HookConfig(
-                  URI.create("http://127.0.0.1:" + nonsense.getLocalPort() + "/"),
-                  Duration.ofSeconds(2),
-                  SecretHeaders.NONE));
-      long deadline = System.nanoTime() + TIMEOUT.toNanos();
-      int before;
-      do {
-        before = calls.get();
-        assertThat(System.nanoTime() - deadline).as("calls go on").isNegative();
-        assertThat(ask(authenticator, "a", "b")).isEqualTo(new AuthResult.Unavailable());
-      } while (calls.get() > before);
-    }
-  }
-
-  private Authenticator limited(HookServer server, int perAddress, int perAccount)
-      throws IOException {
-    return authenticator(
-        AccessFixtures.access(
-            Optional.empty(), Optional.of(server.config("/", TIMEOUT)), perAddress, perAccount));
-  }
-
-  /** Starts a hook that accepts the password "right" for every account. */
-  private HookServer rightIsRight() throws IOException {
-    return server(
-        exchange -> {
-          String header = exchange.getRequestHeaders().getFirst("Authorization");
-          String pair =
-              new String(Base64.getDecoder().decode(header.substring(6)), StandardCharsets.UTF_8);
-          exchange.sendResponseHeaders(pair.endsWith(":right") ? 200 : 401, -1);
-        });
-  }
-
-  private void pass(Duration time) {
-    nanoTime.addAndGet(time.toNanos());
-  }
-
-  /** Checks all credentials in parallel, because each limited answer takes a second. */
-  private static List<AuthResult> askAll(
-      Authenticator authenticator, List<Password> passwords, InetAddress from) throws Exception {
-    List<CompletableFuture<AuthResult>> results = new ArrayList<>();
-    for (Password password : passwords) {
-      results.add(authenticator.authenticate(password, from, Transport.HTTP));
-    }
-    List<AuthResult> answers = new ArrayList<>();
-    for (CompletableFuture<AuthResult> result : results) {
-      answers.add(result.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
-    }
-    return answers;
-  }
-
-  private static List<Password> guesses(String name, int count) {
-    return IntStream.range(0, count).mapToObj(i -> new Password(name, "guess" + i)).toList();
-  }
-
-  @Test
-  void the_limit_comes_before_a_remembered_success() throws Exception {
-    Authenticator authenticator = limited(rightIsRight(), 3, 100);
-    assertThat(ask(authenticator, "alice", "right")).isEqualTo(admitted("alice"));
-    for (Password guess : guesses("alice", 3)) {
-      assertThat(ask(authenticator, guess, HERE)).isEqualTo(new AuthResult.Denied());
-    }
-    assertThat(ask(authenticator, "alice", "right"))
-        .isEqualTo(new AuthResult.Throttled(LoginLimiter.INTERVAL));
-    pass(LoginLimiter.INTERVAL);
-    assertThat(ask(authenticator, "alice", "wrong")).isEqualTo(new AuthResult.Denied());
-    assertThat(ask(authenticator, "alice", "right")).isInstanceOf(AuthResult.Throttled.class);
-    pass(LoginLimiter.INTERVAL);
-    assertThat(ask(authenticator, "alice", "right")).isEqualTo(admitted("alice"));
-    assertThat(ask(authenticator, "alice", "right"))
-        .as("a success delays none")
-        .isEqualTo(admitted("alice"));
-    assertThat(ask(authenticator, "alice", "wrong")).isEqualTo(new AuthResult.Denied());
-    assertThat(ask(authenticator, "alice", "right"))
-        .as("nor resets it")
-        .isInstanceOf(AuthResult.Throttled.class);
-    pass(Duration.ofMinutes(11));
-    for (Password guess : guesses("alice", 3)) {
-      assertThat(ask(authenticator, guess, HERE)).isEqualTo(new AuthResult.Denied());
-    }
-  }
-
-  @Test
   void the_limit_is_shared_by_transports_and_forms_and_cases_of_a_name() throws Exception {
     AccessFixtures.add(users(), "alice", "right");
     Authenticator authenticator =
-        authenticator(AccessFixtures.access(Optional.of(users()), Optional.empty(), 3, 100));
+        authenticator(AccessFixtures.access(Optional.of(users()), 3, 100), PluginLogins.NONE);
     assertThat(ask(authenticator, new Password("alice", "a"), HERE, Transport.SMTP))
         .isEqualTo(new AuthResult.Denied());
     assertThat(ask(authenticator, new Password("ALICE", "b"), HERE, Transport.HTTP))
@@ -478,7 +189,7 @@ class AuthenticatorTest {
   void i13_tokens_whose_password_has_dots_count_for_their_account() throws Exception {
     AccessFixtures.add(users(), "alice", "right.2026");
     assertTokensAreLimited(
-        authenticator(AccessFixtures.access(Optional.of(users()), Optional.empty(), 3, 100)),
+        authenticator(AccessFixtures.access(Optional.of(users()), 3, 100), PluginLogins.NONE),
         ".2026");
   }
 
@@ -492,22 +203,17 @@ class AuthenticatorTest {
           }
 
           @Override
+          public boolean splitsTokens() {
+            return true;
+          }
+
+          @Override
           public CompletableFuture<AuthResult> authenticate(
-              Password credentials, InetAddress client, Transport transport) {
+              Credentials credentials, InetAddress client, Transport transport) {
             return CompletableFuture.completedFuture(new AuthResult.Denied());
           }
         };
-    try (Authenticator authenticator =
-        new Authenticator(
-            AccessFixtures.access(Optional.empty(), Optional.empty(), 3, 100),
-            follower,
-            ClusterAccounts.none(),
-            denying,
-            _ -> Optional.empty(),
-            InstantSource.system(),
-            nanoTime::get)) {
-      assertTokensAreLimited(authenticator, "");
-    }
+    assertTokensAreLimited(authenticator(AccessFixtures.access(Optional.empty(), 3, 100), denying), "");
   }
 
   private static void assertTokensAreLimited(Authenticator authenticator, String end)
@@ -518,28 +224,6 @@ class AuthenticatorTest {
     }
     assertThat(ask(authenticator, new Token("alice.right" + end), HERE))
         .isInstanceOf(AuthResult.Throttled.class);
-  }
-
-  @Test
-  void a_success_is_remembered_for_one_client() throws Exception {
-    HookServer server = rightIsRight();
-    Authenticator authenticator = limited(server, 20, 100);
-    for (int i = 0; i < 3; i++) {
-      assertThat(ask(authenticator, new Password("alice", "right"), HERE))
-          .isEqualTo(admitted("alice"));
-      assertThat(ask(authenticator, new Password("alice", "right"), THERE))
-          .isEqualTo(admitted("alice"));
-    }
-    assertThat(server.asked).hasSize(2);
-  }
-
-  @Test
-  void parallel_guesses_do_not_exceed_the_limit() throws Exception {
-    HookServer server = rightIsRight();
-    Authenticator authenticator = limited(server, 5, 100);
-    List<AuthResult> answers = askAll(authenticator, guesses("alice", 200), HERE);
-    assertThat(answers).filteredOn(AuthResult.Denied.class::isInstance).hasSize(5);
-    assertThat(server.asked).hasSize(5);
   }
 
   @Test
@@ -558,121 +242,6 @@ class AuthenticatorTest {
     assertThat(ask(authenticator, right, HERE)).as("known").isEqualTo(admitted("alice"));
     assertThat(ask(authenticator, right, THERE)).as("new").isEqualTo(admitted("alice"));
     assertThat(guesses.get(900)).isNotDone();
-  }
-
-  @Test
-  void wrong_passwords_of_one_account_do_not_slow_down_others_of_the_client() throws Exception {
-    Authenticator authenticator = limited(rightIsRight(), 3, 100);
-    for (int round = 0; round < 50; round++) {
-      pass(LoginLimiter.INTERVAL);
-      assertThat(ask(authenticator, "alice", "old" + round)).isEqualTo(new AuthResult.Denied());
-    }
-    assertThat(ask(authenticator, "bob", "right")).isEqualTo(admitted("bob"));
-    assertThat(ask(authenticator, "carol", "wrong")).isEqualTo(new AuthResult.Denied());
-    assertThat(ask(authenticator, "carol", "right")).isEqualTo(admitted("carol"));
-  }
-
-  @Test
-  void guesses_at_many_accounts_slow_a_client_down_but_not_the_accounts_that_it_uses()
-      throws Exception {
-    HookServer server = rightIsRight();
-    Authenticator authenticator = limited(server, 2, 100);
-    assertThat(ask(authenticator, "alice", "right")).isEqualTo(admitted("alice"));
-    for (int i = 0; i < 2 * LoginLimiter.ACCOUNTS_FACTOR; i++) {
-      assertThat(ask(authenticator, "name" + i, "x")).isEqualTo(new AuthResult.Denied());
-    }
-    AuthResult limited = new AuthResult.Throttled(LoginLimiter.SHARED_INTERVAL);
-    int before = server.asked.size();
-    assertThat(ask(authenticator, "unknown", "x")).isEqualTo(limited);
-    assertThat(server.asked).hasSize(before);
-    assertThat(ask(authenticator, "alice", "x")).as("as for an unknown name").isEqualTo(limited);
-    assertThat(ask(authenticator, "alice", "right")).isEqualTo(admitted("alice"));
-    assertThat(ask(authenticator, new Password("unknown", "x"), THERE))
-        .isEqualTo(new AuthResult.Denied());
-    pass(LoginLimiter.SHARED_INTERVAL);
-    assertThat(ask(authenticator, "bob", "right")).isEqualTo(admitted("bob"));
-  }
-
-  @Test
-  void addresses_of_one_ipv6_network_count_together() throws Exception {
-    Authenticator authenticator = limited(rightIsRight(), 2, 100);
-    for (int i = 1; i <= 2; i++) {
-      ask(authenticator, new Password("alice", "x" + i), InetAddress.ofLiteral("2001:db8::" + i));
-    }
-    assertThat(
-            ask(
-                authenticator,
-                new Password("alice", "right"),
-                InetAddress.ofLiteral("2001:db8::3")))
-        .isInstanceOf(AuthResult.Throttled.class);
-    assertThat(
-            ask(
-                authenticator,
-                new Password("alice", "right"),
-                InetAddress.ofLiteral("2001:db8:0:1::3")))
-        .isEqualTo(admitted("alice"));
-  }
-
-  @Test
-  void guesses_at_tokens_are_limited_but_not_the_tokens_of_others() throws Exception {
-    HookServer server =
-        server(
-            exchange -> {
-              boolean right =
-                  exchange.getRequestHeaders().getFirst("Authorization").endsWith("right");
-              exchange.getResponseHeaders().set("X-Authenticated-User", "carol");
-              exchange.sendResponseHeaders(right ? 200 : 401, -1);
-            });
-    Authenticator authenticator = limited(server, 2, 100);
-    // Tokens with the same beginning, as JWTs have it, are not one account.
-    for (int guess = 0; guess < 2 * LoginLimiter.ACCOUNTS_FACTOR; guess++) {
-      assertThat(ask(authenticator, new Token("header.claims.guess" + guess), HERE))
-          .isEqualTo(new AuthResult.Denied());
-    }
-    assertThat(ask(authenticator, new Token("header.claims.right"), HERE))
-        .isInstanceOf(AuthResult.Throttled.class);
-    assertThat(
-            ask(
-                authenticator,
-                new Token("header.claims.right"),
-                InetAddress.ofLiteral("2001:db8:0:1::3")))
-        .isEqualTo(admitted("carol"));
-  }
-
-  @Test
-  void what_the_application_says_of_one_transport_holds_for_no_other() throws Exception {
-    HookServer server =
-        server(
-            exchange ->
-                exchange.sendResponseHeaders(
-                    exchange.getRequestURI().getQuery().equals("transport=SMTP") ? 200 : 403, -1));
-    Authenticator authenticator = byHook(server.config("/", TIMEOUT));
-    assertThat(ask(authenticator, new Password("alice", "right"), HERE, Transport.SMTP))
-        .isEqualTo(admitted("alice"));
-    assertThat(ask(authenticator, new Password("alice", "right"), HERE, Transport.HTTP))
-        .isEqualTo(new AuthResult.Denied());
-    assertThat(ask(authenticator, new Password("alice", "right"), HERE, Transport.SMTP))
-        .isEqualTo(admitted("alice"));
-    assertThat(server.asked).hasSize(2);
-    var bySmtp = authenticator.authenticate(new Password("bob", "right"), HERE, Transport.SMTP);
-    var byHttp = authenticator.authenticate(new Password("bob", "right"), HERE, Transport.HTTP);
-    assertThat(bySmtp.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(admitted("bob"));
-    assertThat(byHttp.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-        .isEqualTo(new AuthResult.Denied());
-  }
-
-  @Test
-  void equal_credentials_at_the_same_time_are_looked_at_once() throws Exception {
-    HookServer server = server(HookServer.status(200));
-    Authenticator authenticator = byHook(server.config("/", TIMEOUT));
-    List<CompletableFuture<AuthResult>> results = new ArrayList<>();
-    for (int i = 0; i < 100; i++) {
-      results.add(authenticator.authenticate(new Password("alice", "right"), HERE, Transport.SMTP));
-    }
-    for (CompletableFuture<AuthResult> result : results) {
-      assertThat(result.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(admitted("alice"));
-    }
-    assertThat(server.asked).hasSize(1);
   }
 
   @Test

@@ -1,12 +1,10 @@
 package io.mailraft.security.auth;
 
-import io.mailraft.config.hook.HookConfig;
-import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.config.hook.HttpHookConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
@@ -59,11 +57,9 @@ public final class BrokenAnswers implements AutoCloseable {
   }
 
   /** Returns hook settings with the URL of this server. */
-  public HookConfig config() {
-    return new HookConfig(
-        URI.create("http://127.0.0.1:" + server.getLocalPort() + "/"),
-        Duration.ofSeconds(20),
-        SecretHeaders.NONE);
+  public HttpHookConfig config() {
+    return HookServer.zoneMta(
+        "http://127.0.0.1:" + server.getLocalPort() + "/", Duration.ofSeconds(20));
   }
 
   @Override

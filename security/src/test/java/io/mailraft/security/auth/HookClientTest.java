@@ -2,8 +2,7 @@ package io.mailraft.security.auth;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.config.hook.HookConfig;
-import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.testkit.TestAuthority;
 import io.mailraft.testkit.WebhookReceiver;
 import java.net.URI;
@@ -21,9 +20,9 @@ final class HookClientTest {
         TestAuthority.create("unknown").issueThrough(2, 3, 0, "localhost");
     try (WebhookReceiver hostile = new WebhookReceiver(server.context())) {
       URI url = URI.create("https://127.0.0.1:" + hostile.url("/").getPort() + "/");
-      HookConfig config = new HookConfig(url, Duration.ofSeconds(60), SecretHeaders.NONE);
-      try (HookClient client = new HookClient("hook", config, _ -> Optional.empty())) {
-        assertThatThrownBy(() -> client.call(HttpRequest.newBuilder(url).build()).join())
+      HttpHookConfig config = HookServer.zoneMta(url.toString(), Duration.ofSeconds(60));
+      try (HookClient client = new HookClient(config, _ -> Optional.empty())) {
+        assertThatThrownBy(() -> client.call(HttpRequest.newBuilder(url)))
             .hasMessageContaining("more than 2 certificates for one subject");
       }
     }

@@ -1,8 +1,9 @@
 package io.mailraft.security.auth;
 
+import io.mailraft.config.hook.HookLimits;
+import io.mailraft.config.hook.HttpHookConfig;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.mailraft.config.hook.HookConfig;
 import io.mailraft.config.hook.SecretHeaders;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -103,11 +104,19 @@ public final class HookServer implements AutoCloseable {
     };
   }
 
-  /** Returns hook settings with the URL of this server. */
-  public HookConfig config(String pathAndQuery, Duration timeout) {
-    return new HookConfig(
-        URI.create("http://127.0.0.1:" + server.getAddress().getPort() + pathAndQuery),
-        timeout,
+  /** Returns the settings of a hook in ZoneMTA's format with the URL of this server. */
+  public HttpHookConfig config(String pathAndQuery, Duration timeout) {
+    return zoneMta("http://127.0.0.1:" + server.getAddress().getPort() + pathAndQuery, timeout);
+  }
+
+  /** Returns the settings of a hook in ZoneMTA's format, with the defaults of other keys. */
+  public static HttpHookConfig zoneMta(String url, Duration timeout) {
+    return new HttpHookConfig(
+        "app",
+        URI.create(url),
+        HttpHookConfig.Format.ZONEMTA,
+        List.of(HttpHookConfig.Event.AUTH, HttpHookConfig.Event.SENDER),
+        new HookLimits(timeout, 16, HookLimits.OnError.DEFER),
         SecretHeaders.NONE);
   }
 

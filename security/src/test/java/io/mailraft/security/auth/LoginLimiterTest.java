@@ -20,7 +20,7 @@ class LoginLimiterTest {
 
   private final AtomicLong nanoTime = new AtomicLong();
   private final LoginLimiter limiter =
-      new LoginLimiter(AccessFixtures.access(Optional.empty(), Optional.empty()), nanoTime::get);
+      new LoginLimiter(AccessFixtures.access(Optional.empty()), nanoTime::get);
 
   /** Tries to log in. Returns whether the password was checked. */
   private boolean login(String client, long account, boolean right) {

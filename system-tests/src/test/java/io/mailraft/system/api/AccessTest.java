@@ -93,7 +93,12 @@ class AccessTest {
         LocalCluster.create(
             LocalCluster.Options.of(1, sink.port())
                 .withSettings(
-                    "access: { usersFile: \"%s\", config: { url: \"http://127.0.0.1:%d/config\" } }\n"
+                    """
+                    access: { usersFile: "%s" }
+                    hooks:
+                      http:
+                        app: { url: "http://127.0.0.1:%d/config", format: zonemta, events: [sender] }
+                    """
                         .formatted(users, hookServer.getAddress().getPort())));
     node = cluster.node("n1");
     String closed =

@@ -10,7 +10,6 @@ import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.access.AccessControl;
-import io.mailraft.policy.hook.MessageHook;
 import io.mailraft.security.account.ReservedDomains;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -24,14 +23,12 @@ import java.util.function.Supplier;
  * @param context queue, router and limits
  * @param listener settings of the listener
  * @param reserved returns the domains that accounts have; empty before the node has read them
- * @param hook hook that is called for each message
  * @param metrics counters of accepted messages
  */
 public record HttpSubmissionContext(
     SubmissionContext context,
     HttpConfig listener,
     Supplier<Optional<ReservedDomains>> reserved,
-    Optional<MessageHook> hook,
     HttpAcceptMetrics metrics) {
 
   /** Name of the listener in ZoneMTA for messages over HTTP. */
@@ -49,7 +46,6 @@ public record HttpSubmissionContext(
             path),
         config.http(),
         access.authenticator()::reservedDomains,
-        access.hook(),
         metrics);
   }
 

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.submission;
 
+import java.util.function.BooleanSupplier;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
@@ -29,15 +30,15 @@ import java.util.Optional;
 public final class QueueAccess {
   private final Queue queue;
   private final HttpConfig listener;
-  private final boolean accounts;
+  private final BooleanSupplier accounts;
   private final CursorCipher cursors;
   private final LongReads longReads = new LongReads();
 
   /**
    * @param listener settings with the rights of clients without an account
-   * @param accounts whether the settings of the node have accounts
+   * @param accounts returns whether a users file is set, or a hook checks logins
    */
-  public QueueAccess(Queue queue, HttpConfig listener, boolean accounts) {
+  public QueueAccess(Queue queue, HttpConfig listener, BooleanSupplier accounts) {
     this.queue = queue;
     this.listener = listener;
     this.accounts = accounts;
@@ -104,7 +105,7 @@ public final class QueueAccess {
     if (account.isPresent() && !has(account.get(), AccessRight.READ)) {
       throw lacks(account.get(), AccessRight.READ);
     }
-    if (account.isEmpty() && accounts) {
+    if (account.isEmpty() && accounts.getAsBoolean()) {
       throw forbidden(
           "counters of recipient domains include messages of accounts; authenticate as an account"
               + " with the right read");

@@ -272,17 +272,11 @@ public final class StreamedSubmission implements AutoCloseable {
   }
 
   private HookDecision decision(ClientInfo clientInfo, MailEnvelope mail) throws HookException {
-    HookDecision decision =
-        context.hook().isPresent()
-            ? context.hook().get().call(clientInfo.request(mail.sender())).checked(mail.smtpUtf8())
-            : HookDecision.NONE;
     try (HookChain hooks = context.context().hooks()) {
       return hooks.hasSenderHooks()
-          ? hooks.sender(
-              clientInfo.forHooks(context.context().listener()),
-              decision.sender().orElse(mail.sender()),
-              decision)
-          : decision;
+          ? clientInfo.checkSender(
+              hooks, context.context().listener(), mail.sender(), mail.smtpUtf8(), HookDecision.NONE)
+          : HookDecision.NONE;
     }
   }
 

@@ -17,13 +17,13 @@ import java.util.function.BooleanSupplier;
 /**
  * Access of HTTP clients to the suppression list. An account can read and change its own entries,
  * and with the right {@code operate} all entries. A client without an account can access the
- * entries for all mail, unless the settings of the node have accounts. So the first account of the
+ * entries for all mail, unless a users file or a hook provides accounts. So the first account of the
  * cluster does not lock it out.
  */
 public final class SuppressionAccess {
   private final SuppressionList list;
   private final CursorCipher cursors;
-  private final boolean configured;
+  private final BooleanSupplier external;
   private final BooleanSupplier accounts;
   private final Audit audit;
 
@@ -35,17 +35,17 @@ public final class SuppressionAccess {
   }
 
   /**
-   * @param configured whether the settings of the node have accounts
+   * @param external returns whether a users file is set, or a hook checks logins
    * @param accounts returns whether there are accounts, also in the cluster
    */
   public SuppressionAccess(
       SuppressionList list,
       CursorCipher cursors,
-      boolean configured,
+      BooleanSupplier external,
       BooleanSupplier accounts,
       Audit audit) {
     this.audit = audit;
-    this.configured = configured;
+    this.external = external;
     this.list = list;
     this.cursors = cursors;
     this.accounts = accounts;
@@ -150,13 +150,13 @@ public final class SuppressionAccess {
         || exchange
             .account()
             .map(own -> own.name().equals(account))
-            .orElse(!configured && account.equals(SuppressionList.ALL_ACCOUNTS));
+            .orElse(!external.getAsBoolean() && account.equals(SuppressionList.ALL_ACCOUNTS));
   }
 
   private boolean isOperator(HttpCall exchange) {
     return exchange
         .account()
         .map(account -> account.rights().contains(AccessRight.OPERATE))
-        .orElse(!configured && !accounts.getAsBoolean());
+        .orElse(!accounts.getAsBoolean());
   }
 }

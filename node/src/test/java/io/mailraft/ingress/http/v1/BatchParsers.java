@@ -39,7 +39,6 @@ public final class BatchParsers {
           SmtpParsers.submissionContext(),
           defaultSettings(),
           Optional::empty,
-          Optional.empty(),
           new HttpAcceptMetrics(new SimpleMeterRegistry()));
 
   private BatchParsers() {}

@@ -1,0 +1,48 @@
+package io.mailraft.policy.hook;
+
+import io.mailraft.config.hook.HttpHookConfig;
+import java.util.List;
+import java.util.Optional;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.function.Supplier;
+/** Chain with a hook in ZoneMTA's format, for tests. */
+public final class ZoneMtaHooks implements Supplier<HookChain>, AutoCloseable {
+  private final HookChain chain;
+
+  private ZoneMtaHooks(HttpHookConfig config, AutoCloseable hook) {
+    HookRunner runner = new HookRunner(config.name(), config.limits(), getClass().getClassLoader());
+    BoundHook bound =
+        new BoundHook(
+            config.name(),
+            hook,
+            Optional.of(runner),
+            config.limits().onError(),
+            hook,
+            new SimpleMeterRegistry());
+    this.chain = new HookChain(List.of(bound), Optional.empty());
+  }
+
+  /** Returns a chain whose hook checks logins. */
+  public static ZoneMtaHooks auth(HttpHookConfig config) {
+    return new ZoneMtaHooks(config, new ZoneMtaLogin(config, _ -> Optional.empty()));
+  }
+
+  /** Returns a chain whose hook checks senders. It passes DKIM keys on without storing them. */
+  public static ZoneMtaHooks sender(HttpHookConfig config) {
+    return new ZoneMtaHooks(config, new ZoneMtaSender(config, _ -> Optional.empty(), keys -> keys));
+  }
+
+  /** Returns the chain, which the caller must close. */
+  @Override
+  public HookChain get() {
+    if (!chain.retain()) {
+      throw new IllegalStateException("a user has closed the chain more than once");
+    }
+    return chain;
+  }
+
+  @Override
+  public void close() {
+    chain.end();
+  }
+}
