@@ -16,7 +16,7 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
-import io.mailraft.policy.access.AccessControl;
+import io.mailraft.security.auth.AccessControl;
 import io.mailraft.queue.Queue;
 import java.util.function.UnaryOperator;
 

@@ -9,7 +9,7 @@ import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.mail.spool.Spool;
-import io.mailraft.policy.access.AccessControl;
+import io.mailraft.security.auth.AccessControl;
 import io.mailraft.policy.hook.DeliveryHooks;
 import io.mailraft.policy.hook.HookLogins;
 import io.mailraft.policy.hook.HookWork;

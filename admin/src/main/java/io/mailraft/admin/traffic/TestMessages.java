@@ -14,7 +14,7 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
-import io.mailraft.policy.access.AccessControl;
+import io.mailraft.security.auth.AccessControl;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;

@@ -4,7 +4,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.smtp.SmtpEvents.Refusal;
 import io.mailraft.ingress.smtp.syntax.Reply;
 import io.mailraft.ingress.submission.SubmissionContext;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import java.net.InetAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -12,7 +12,7 @@ import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.spool.HeapReservation;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;

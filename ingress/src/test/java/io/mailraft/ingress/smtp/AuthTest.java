@@ -12,7 +12,7 @@ import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.auth.AuthResult;
 import io.mailraft.security.auth.Authenticator;
-import io.mailraft.security.auth.HookServer;
+import io.mailraft.policy.http.HookServer;
 import io.mailraft.security.auth.Transport;
 import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;

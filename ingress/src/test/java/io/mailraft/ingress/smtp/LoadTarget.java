@@ -3,7 +3,7 @@ package io.mailraft.ingress.smtp;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.mail.spool.HeapBudget;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.policy.hook.HookChain;
 import java.time.Duration;
 import java.util.List;

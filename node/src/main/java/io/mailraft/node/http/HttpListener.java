@@ -33,7 +33,7 @@ import io.mailraft.ingress.http.connection.ReadTurns;
 import io.mailraft.ingress.http.connection.SharedResponse;
 import io.mailraft.ingress.http.connection.UnreadTimeout;
 import io.mailraft.ingress.http.server.RequestEnd;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;

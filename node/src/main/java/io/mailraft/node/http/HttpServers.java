@@ -12,7 +12,7 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MetricsConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.ClientConnection;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.channel.Channel;

@@ -10,7 +10,7 @@ import io.mailraft.ingress.smtp.socket.ProxyHeader;
 import io.mailraft.ingress.smtp.socket.SmtpChannel;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.account.AccessFixtures;

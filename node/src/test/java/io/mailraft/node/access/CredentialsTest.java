@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import io.mailraft.api.admin.Role;
 import io.mailraft.node.rig.HookedNode;
-import io.mailraft.security.auth.HookServer;
+import io.mailraft.policy.http.HookServer;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;

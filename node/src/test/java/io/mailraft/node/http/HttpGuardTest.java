@@ -12,7 +12,7 @@ import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.http.connection.ConnectionAdmission;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;

@@ -22,7 +22,7 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.http.connection.PipeliningLimit;
-import io.mailraft.policy.access.ListenerSecurity;
+import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.FileWatcher;

@@ -18,7 +18,7 @@ import io.mailraft.plugin.OutcomeHook;
 import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
-import io.mailraft.security.auth.HookClient;
+import io.mailraft.policy.http.HookClient;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

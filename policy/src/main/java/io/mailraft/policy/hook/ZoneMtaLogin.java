@@ -2,7 +2,7 @@ package io.mailraft.policy.hook;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.security.account.Credentials;
-import io.mailraft.security.auth.HookClient;
+import io.mailraft.policy.http.HookClient;
 import io.mailraft.config.hook.HttpHookConfig;
 import java.net.http.HttpRequest;
 import com.google.common.base.Splitter;

@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.security.auth.HookClient;
+import io.mailraft.policy.http.HookClient;
 import io.mailraft.config.hook.HttpHookConfig;
 import java.net.http.HttpRequest;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import io.mailraft.config.value.HttpUrls;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.Message;
-import io.mailraft.security.auth.HookClient;
+import io.mailraft.policy.http.HookClient;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.io.InputStream;

@@ -9,7 +9,7 @@ import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
-import io.mailraft.policy.access.AccessControl;
+import io.mailraft.security.auth.AccessControl;
 import io.mailraft.security.account.ReservedDomains;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,8 +1,6 @@
-package io.mailraft.policy.access;
+package io.mailraft.security.auth;
 
 import io.mailraft.security.account.ReservedDomains;
-import io.mailraft.security.auth.Authenticator;
-import io.mailraft.security.auth.TlsIdentity;
 import java.util.Optional;
 
 /**

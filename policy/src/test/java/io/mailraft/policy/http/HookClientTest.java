@@ -1,4 +1,4 @@
-package io.mailraft.security.auth;
+package io.mailraft.policy.http;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,4 +1,4 @@
-package io.mailraft.security.auth;
+package io.mailraft.policy.http;
 
 import java.util.concurrent.ExecutionException;
 import io.mailraft.config.hook.HttpHookConfig;

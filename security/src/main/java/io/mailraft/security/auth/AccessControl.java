@@ -1,4 +1,4 @@
-package io.mailraft.policy.access;
+package io.mailraft.security.auth;
 
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
@@ -7,11 +7,6 @@ import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.LastLogins;
-import io.mailraft.security.auth.Authenticator;
-import io.mailraft.security.auth.ConsoleSessions;
-import io.mailraft.security.auth.FileWatcher;
-import io.mailraft.security.auth.PluginLogins;
-import io.mailraft.security.auth.TlsIdentity;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package io.mailraft.security.auth;
+package io.mailraft.policy.http;
 
 import io.mailraft.config.hook.HookLimits;
 import io.mailraft.config.hook.HttpHookConfig;

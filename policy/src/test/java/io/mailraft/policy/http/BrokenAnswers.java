@@ -1,4 +1,4 @@
-package io.mailraft.security.auth;
+package io.mailraft.policy.http;
 
 import io.mailraft.config.hook.HttpHookConfig;
 import java.io.IOException;
