@@ -108,7 +108,8 @@ public final class ConfigLoader {
     AccessConfig access = AccessReader.access(root.section("access"));
     List<SmtpConfig> smtp = ListenerReader.smtp(root, access.usersFile().isPresent());
     Optional<SmtpConfig> reportListener = ListenerReader.reportListener(root);
-    HttpConfig http = ListenerReader.http(root.section("http"), access.usersFile().isPresent(), smtp);
+    HttpConfig http =
+        ListenerReader.http(root.section("http"), access.usersFile().isPresent(), smtp);
     Optional<MetricsConfig> metrics = ListenerReader.metrics(root.section("metrics"));
     AdminConfig admin = ListenerReader.admin(root.section("admin"));
     DnsConfig dns = DeliveryReader.dns(root.section("dns"));

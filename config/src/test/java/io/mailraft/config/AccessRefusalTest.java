@@ -32,10 +32,10 @@ final class AccessRefusalTest {
             "f:1: access.auth: unknown key; known here: usersFile, remember,"
                 + " failuresPerAddress, failuresPerAccount, failuresWithin, checksAtOnce"),
         Arguments.of(
-            hook("timeout: 1s"),
-            "f:1: hooks.http.a.url: missing; give the URL of the application"),
+            hook("timeout: 1s"), "f:1: hooks.http.a.url: missing; give the URL of the application"),
         Arguments.of(
-            hook("url: \"ftp://a.example/\""), "f:1: hooks.http.a.url: 'ftp://a.example/'" + NO_CALL),
+            hook("url: \"ftp://a.example/\""),
+            "f:1: hooks.http.a.url: 'ftp://a.example/'" + NO_CALL),
         Arguments.of(
             hook("url: \"http://u:p@a.example/\""),
             "f:1: hooks.http.a.url: 'http://<hidden>@a.example/'" + NO_CALL),

@@ -16,8 +16,8 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
-import io.mailraft.security.auth.AccessControl;
 import io.mailraft.queue.Queue;
+import io.mailraft.security.auth.AccessControl;
 import java.util.function.UnaryOperator;
 
 /**

@@ -14,12 +14,12 @@ import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
-import io.mailraft.security.auth.AccessControl;
-import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
+import io.mailraft.security.auth.AccessControl;
 import io.mailraft.security.auth.ClientConnection;
+import io.mailraft.security.auth.ListenerSecurity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -98,8 +98,7 @@ public final class IngressModule {
         new SubmissionPath(
             context.node(), reports, zones(), context.clock(), HeapBudget.forReports()),
         recipients,
-        new ListenerSecurity(
-            Optional.empty(), access.security(listener.tls()).identity()));
+        new ListenerSecurity(Optional.empty(), access.security(listener.tls()).identity()));
   }
 
   private void add(

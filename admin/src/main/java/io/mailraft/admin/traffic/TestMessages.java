@@ -14,7 +14,6 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
-import io.mailraft.security.auth.AccessControl;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
@@ -25,6 +24,7 @@ import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;
+import io.mailraft.security.auth.AccessControl;
 import jakarta.mail.internet.MimeUtility;
 import java.io.UnsupportedEncodingException;
 import java.net.InetAddress;
@@ -116,7 +116,8 @@ public final class TestMessages {
     try (HookChain chain = hooks.get();
         HeapReservation share = heap.share(LISTENER);
         IncomingMessage message = new IncomingMessage(context, limits.hostname(), options, share)) {
-      HookDecision decision = client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);
+      HookDecision decision =
+          client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);
       RecipientAddress recipient =
           new RecipientAddress(to.address(), EmailAddresses.domainOf(to.address()).orElseThrow())
               .with(chain.recipient(client.forHooks(LISTENER), from.address(), to.address()));

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Authentication of clients: the users file, and the limits of all logins.
- * Applies to every listener whose {@code auth} setting requires or accepts credentials.
+ * Authentication of clients: the users file, and the limits of all logins. Applies to every
+ * listener whose {@code auth} setting requires or accepts credentials.
  *
  * @param usersFile accounts with password hashes
  * @param remember time for which a successful login is cached for the same client address

@@ -1,10 +1,10 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.value.HostNames;
+import io.mailraft.plugin.Client;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
-import io.mailraft.config.value.HostNames;
-import io.mailraft.plugin.Client;
 import io.mailraft.queue.model.MessageOwner;
 import java.net.InetAddress;
 

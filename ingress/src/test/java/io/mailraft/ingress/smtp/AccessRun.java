@@ -1,18 +1,17 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.config.hook.HttpHookConfig;
+import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookLogins;
-import io.mailraft.config.hook.HttpHookConfig;
-import io.mailraft.security.auth.PluginLogins;
-import java.util.function.Supplier;
 import io.mailraft.policy.hook.ZoneMtaHooks;
-import io.mailraft.config.node.ListenerAuth;
-import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.policy.http.HookServer;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.FileWatcher;
-import io.mailraft.policy.http.HookServer;
+import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.TlsIdentity;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
@@ -24,6 +23,7 @@ import java.util.Base64;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Accounts, hooks and certificates for tests of a listener. */
 final class AccessRun {
@@ -64,7 +64,7 @@ final class AccessRun {
     return with(
         AccessFixtures.authenticator(
             AccessFixtures.access(Optional.of(users)),
- PluginLogins.NONE,
+            PluginLogins.NONE,
             follower,
             System::nanoTime));
   }
@@ -75,7 +75,10 @@ final class AccessRun {
     open.push(logins);
     return with(
         AccessFixtures.authenticator(
-            AccessFixtures.access(Optional.empty()), new HookLogins(logins), follower, System::nanoTime));
+            AccessFixtures.access(Optional.empty()),
+            new HookLogins(logins),
+            follower,
+            System::nanoTime));
   }
 
   private AccessRun with(Authenticator made) {

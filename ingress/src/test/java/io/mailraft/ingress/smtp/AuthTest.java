@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.ingress.smtp.syntax.CommandReader;
+import io.mailraft.policy.http.HookServer;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.auth.AuthResult;
 import io.mailraft.security.auth.Authenticator;
-import io.mailraft.policy.http.HookServer;
 import io.mailraft.security.auth.Transport;
 import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;

@@ -3,9 +3,9 @@ package io.mailraft.ingress.smtp;
 import static io.mailraft.ingress.smtp.AccessRun.ALICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.value.Cidr;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.config.value.Cidr;
 import io.mailraft.policy.http.BrokenAnswers;
 import io.mailraft.policy.http.HookServer;
 import java.nio.file.Path;
@@ -193,7 +193,7 @@ class ConfigHookTest {
             ok + "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n")) {
       // A new listener for each answer, because the circuit breaker would soon skip the calls.
       try (BrokenAnswers broken = new BrokenAnswers()) {
- run.withConfig(broken.config());
+        run.withConfig(broken.config());
         RawClient client = run.listen(ListenerAuth.OPTIONAL).greeted();
         broken.answer(answer, false);
         client.ask("MAIL FROM:<a@b.example>", "451 4.3.0 ");
@@ -213,7 +213,7 @@ class ConfigHookTest {
       })
   void a_complete_answer_without_a_decision_admits(String answer) throws Exception {
     try (BrokenAnswers simple = new BrokenAnswers()) {
- run.withConfig(simple.config());
+      run.withConfig(simple.config());
       simple.answer(answer, false);
       run.listen(ListenerAuth.OPTIONAL).greeted().ask("MAIL FROM:<a@b.example>", "250 ");
     }

@@ -2,7 +2,6 @@ package io.mailraft.ingress.smtp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
@@ -10,12 +9,13 @@ import io.mailraft.ingress.smtp.socket.ProxyHeader;
 import io.mailraft.ingress.smtp.socket.SmtpChannel;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.FileWatcher;
+import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.security.auth.PluginLogins;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -46,11 +46,13 @@ public final class SmtpParsers {
   public static boolean login(byte[] input) throws IOException {
     try (Authenticator authenticator =
         AccessFixtures.authenticator(
-            AccessFixtures.access(Optional.empty()), PluginLogins.NONE, WATCHER, System::nanoTime)) {
+            AccessFixtures.access(Optional.empty()),
+            PluginLogins.NONE,
+            WATCHER,
+            System::nanoTime)) {
       Settings settings = new Settings();
       settings.auth = new ListenerAuth(true, true);
-      settings.security =
-          new ListenerSecurity(Optional.of(authenticator), Optional.empty());
+      settings.security = new ListenerSecurity(Optional.of(authenticator), Optional.empty());
       return session(input, settings).contains("\r\n535 ");
     }
   }

@@ -127,7 +127,9 @@ class HookLoginTest {
 
   @Test
   void i12_a_hook_in_the_format_of_zonemta_returns_limits_in_headers() throws Exception {
-    try (SigningNode node = node("hooks: { http: { app: { url: '%s/zonemta', events: [auth], format: zonemta } } }\n")) {
+    try (SigningNode node =
+        node(
+            "hooks: { http: { app: { url: '%s/zonemta', events: [auth], format: zonemta } } }\n")) {
       assertLimitsOfTheHook(node);
       assertThat(node.http("", "/counter/domain/example.net", "").body())
           .as("a client without an account")

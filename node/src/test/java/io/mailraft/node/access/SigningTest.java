@@ -11,9 +11,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.api.admin.Role;
 import io.mailraft.node.rig.SigningNode;
+import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.SmtpClientSession.Reply;

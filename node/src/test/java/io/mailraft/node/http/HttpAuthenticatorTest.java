@@ -3,9 +3,6 @@ package io.mailraft.node.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.policy.hook.HookLogins;
-import io.mailraft.security.auth.PluginLogins;
-import io.mailraft.policy.hook.ZoneMtaHooks;
 import com.linecorp.armeria.common.HttpResponse;
 import io.grpc.BindableService;
 import io.mailraft.api.admin.AdminGrpc;
@@ -15,13 +12,16 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.policy.hook.HookLogins;
+import io.mailraft.policy.hook.ZoneMtaHooks;
+import io.mailraft.policy.http.HookServer;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.FileWatcher;
-import io.mailraft.policy.http.HookServer;
+import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.TlsIdentity;
 import io.mailraft.testkit.PeerCertificate;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -253,11 +253,8 @@ class HttpAuthenticatorTest {
   void too_many_failures_get_429_and_an_unavailable_hook_503() throws Exception {
     try (HookServer server = new HookServer(HookServer.status(401))) {
       checkLoginsBy(server);
-HttpServers servers =
-          servers(
-              AccessFixtures.access(Optional.empty()),
-              REQUIRED,
-              Optional.empty());
+      HttpServers servers =
+          servers(AccessFixtures.access(Optional.empty()), REQUIRED, Optional.empty());
       server.answer(HookServer.status(503));
       var unavailable = get(servers, "/who", "Authorization", basic("a", "x"));
       assertThat(unavailable.statusCode()).isEqualTo(503);
@@ -280,10 +277,9 @@ HttpServers servers =
   void clients_behind_a_proxy_are_distinguished_by_x_forwarded_for() throws Exception {
     try (HookServer server = new HookServer(HookServer.status(401))) {
       checkLoginsBy(server);
-HttpServers servers =
+      HttpServers servers =
           servers(
-              AccessFixtures.access(
-                  Optional.empty(), 3, 100),
+              AccessFixtures.access(Optional.empty(), 3, 100),
               ListenerAuth.OPTIONAL,
               Optional.empty(),
               List.of(),

@@ -1,7 +1,7 @@
 package io.mailraft.policy.hook;
 
-import java.io.IOException;
 import io.mailraft.api.log.DkimChoice;
+import java.io.IOException;
 
 /** Storage of the DKIM keys that the answers of hooks contain. */
 @FunctionalInterface

@@ -1,6 +1,5 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.security.account.Credentials;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.plugin.AttemptHook;
@@ -16,6 +15,7 @@ import io.mailraft.plugin.OutcomeHook;
 import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
+import io.mailraft.security.account.Credentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

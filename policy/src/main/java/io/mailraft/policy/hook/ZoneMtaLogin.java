@@ -1,16 +1,16 @@
 package io.mailraft.policy.hook;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.security.account.Credentials;
-import io.mailraft.policy.http.HookClient;
-import io.mailraft.config.hook.HttpHookConfig;
-import java.net.http.HttpRequest;
 import com.google.common.base.Splitter;
-import io.mailraft.security.secrets.StoredSecrets;
-import java.net.URI;
+import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.plugin.LoginResult;
+import io.mailraft.policy.http.HookClient;
+import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
+import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
 import java.util.List;
 
 /**

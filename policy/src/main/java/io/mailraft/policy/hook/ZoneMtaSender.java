@@ -1,13 +1,13 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.policy.http.HookClient;
-import io.mailraft.config.hook.HttpHookConfig;
-import java.net.http.HttpRequest;
-import java.net.InetAddress;
-import io.mailraft.security.secrets.StoredSecrets;
-import io.mailraft.plugin.Client;
-import java.io.IOException;
 import com.linecorp.armeria.common.QueryParams;
+import io.mailraft.config.hook.HttpHookConfig;
+import io.mailraft.plugin.Client;
+import io.mailraft.policy.http.HookClient;
+import io.mailraft.security.secrets.StoredSecrets;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.http.HttpRequest;
 
 /**
  * Application with the interface of ZoneMTA's plugin http-config. It gets a form by POST for each

@@ -5,8 +5,7 @@
  *
  * {@link io.mailraft.policy.hook.HookChain} calls the hooks of {@link io.mailraft.plugin} in their
  * order. {@link io.mailraft.policy.hook.Hooks} creates the chain, and replaces it when the cluster
- * document changes. The result of all of them is a {@link
- * io.mailraft.policy.hook.HookDecision}.
+ * document changes. The result of all of them is a {@link io.mailraft.policy.hook.HookDecision}.
  *
  * <h2>Invariants</h2>
  *

@@ -1,8 +1,7 @@
 package io.mailraft.policy.http;
 
-import java.util.concurrent.ExecutionException;
-import io.mailraft.config.hook.HttpHookConfig;
 import com.linecorp.armeria.client.circuitbreaker.CircuitBreaker;
+import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.delivery.tls.Authorities;
 import io.mailraft.delivery.tls.ChainLimits;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -68,7 +68,7 @@ public final class HookClient implements AutoCloseable {
     }
   }
 
-    /** Creates a client for one hook. */
+  /** Creates a client for one hook. */
   public HookClient(HttpHookConfig config, StoredSecrets secrets) {
     this.secretHeaders = config.secretHeaders();
     this.secrets = secrets;

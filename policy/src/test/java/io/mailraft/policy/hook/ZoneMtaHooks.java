@@ -1,10 +1,11 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.config.hook.HttpHookConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Optional;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.function.Supplier;
+
 /** Chain with a hook in ZoneMTA's format, for tests. */
 public final class ZoneMtaHooks implements Supplier<HookChain>, AutoCloseable {
   private final HookChain chain;

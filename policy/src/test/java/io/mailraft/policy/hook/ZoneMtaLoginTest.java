@@ -2,24 +2,24 @@ package io.mailraft.policy.hook;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.security.auth.AuthResult;
-import io.mailraft.plugin.AuthenticationHook;
-import io.mailraft.security.auth.Authenticator;
-import io.mailraft.security.auth.AuthenticatorCase;
-import io.mailraft.policy.http.BrokenAnswers;
-import io.mailraft.config.hook.HookLimits;
-import io.mailraft.policy.http.HookServer;
-import io.mailraft.config.hook.HttpHookConfig;
-import io.mailraft.plugin.LoginResult;
-import io.mailraft.mail.spool.Spool;
-import io.mailraft.security.auth.Transport;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.mailraft.config.hook.HookLimits;
+import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.node.AccessConfig;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.plugin.AuthenticationHook;
+import io.mailraft.plugin.LoginResult;
+import io.mailraft.policy.http.BrokenAnswers;
+import io.mailraft.policy.http.HookServer;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
+import io.mailraft.security.auth.AuthResult;
+import io.mailraft.security.auth.Authenticator;
+import io.mailraft.security.auth.AuthenticatorCase;
+import io.mailraft.security.auth.Transport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -185,7 +185,8 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
               });
       Authenticator authenticator =
           byHook(
-              HookServer.zoneMta("http://127.0.0.1:" + nonsense.getLocalPort() + "/", Duration.ofSeconds(2)));
+              HookServer.zoneMta(
+                  "http://127.0.0.1:" + nonsense.getLocalPort() + "/", Duration.ofSeconds(2)));
       long deadline = System.nanoTime() + TIMEOUT.toNanos();
       int before;
       do {
@@ -198,7 +199,9 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
 
   private Authenticator limited(HookServer server, int perAddress, int perAccount)
       throws IOException {
-    return byHook(AccessFixtures.access(Optional.empty(), perAddress, perAccount), server.config("/", TIMEOUT));
+    return byHook(
+        AccessFixtures.access(Optional.empty(), perAddress, perAccount),
+        server.config("/", TIMEOUT));
   }
 
   /** Starts a hook that accepts the password "right" for every account. */
@@ -237,8 +240,7 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
     for (Password guess : guesses("alice", 3)) {
       assertThat(ask(authenticator, guess, HERE)).isEqualTo(new AuthResult.Denied());
     }
-    assertThat(ask(authenticator, "alice", "right"))
-        .isEqualTo(new AuthResult.Throttled(INTERVAL));
+    assertThat(ask(authenticator, "alice", "right")).isEqualTo(new AuthResult.Throttled(INTERVAL));
     pass(INTERVAL);
     assertThat(ask(authenticator, "alice", "wrong")).isEqualTo(new AuthResult.Denied());
     assertThat(ask(authenticator, "alice", "right")).isInstanceOf(AuthResult.Throttled.class);
@@ -426,8 +428,11 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
     HookLogins logins =
         new HookLogins(
             TestChain.of(
-                new Spool(directory, 0, 1 << 20), new HookLimits(TIMEOUT, 1, HookLimits.OnError.DEFER), plugin));
-    Authenticator authenticator = authenticator(AccessFixtures.access(Optional.empty(), 2, 100), logins);
+                new Spool(directory, 0, 1 << 20),
+                new HookLimits(TIMEOUT, 1, HookLimits.OnError.DEFER),
+                plugin));
+    Authenticator authenticator =
+        authenticator(AccessFixtures.access(Optional.empty(), 2, 100), logins);
     assertThat(ask(authenticator, new Token("a.b.right"), HERE)).isEqualTo(admitted("a.b"));
     assertThat(ask(authenticator, new Token("right"), HERE)).isEqualTo(new AuthResult.Denied());
     for (String guess : List.of("bob.one", "bob.two")) {

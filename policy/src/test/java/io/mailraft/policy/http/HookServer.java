@@ -1,9 +1,9 @@
 package io.mailraft.policy.http;
 
-import io.mailraft.config.hook.HookLimits;
-import io.mailraft.config.hook.HttpHookConfig;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.mailraft.config.hook.HookLimits;
+import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.hook.SecretHeaders;
 import java.io.IOException;
 import java.io.OutputStream;

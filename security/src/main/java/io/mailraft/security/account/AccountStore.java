@@ -1,6 +1,5 @@
 package io.mailraft.security.account;
 
-import java.util.function.Predicate;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -45,7 +45,9 @@ public final class AccessControl implements AutoCloseable {
     this.authenticator =
         new Authenticator(config, watcher, cluster, plugins, clock, System::nanoTime);
 
-    this.accounts = new AccountStore(entries, cluster, authenticator::accounts, authenticator::isInUsersFile, clock);
+    this.accounts =
+        new AccountStore(
+            entries, cluster, authenticator::accounts, authenticator::isInUsersFile, clock);
 
     this.lastLogins = new LastLogins(entries, cluster, clock);
     authenticator.onLogin(lastLogins::onLogin);

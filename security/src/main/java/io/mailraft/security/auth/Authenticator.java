@@ -42,8 +42,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks credentials. An account of the cluster comes before one of the users file with the same
- * name. The hooks of the cluster document, decide about all
- * other names.
+ * name. The hooks of the cluster document, decide about all other names.
  *
  * <p>The limits on password guessing ({@link LoginLimiter}) apply first. If a client sends equal
  * credentials several times in parallel, they are checked once. A successful login is cached for
@@ -453,9 +452,9 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns the name under which failures are counted. Names that differ only in case are one
-   * account. A token counts for the name whose password is checked. Tokens that hooks get as they are
-   * have no name: many tokens can begin with the same text, for example the header of a JWT. Each
-   * of them counts as an account of its own, like each API key.
+   * account. A token counts for the name whose password is checked. Tokens that hooks get as they
+   * are have no name: many tokens can begin with the same text, for example the header of a JWT.
+   * Each of them counts as an account of its own, like each API key.
    */
   private String accountName(Credentials credentials) {
     Optional<ApiKey> apiKey = apiKey(credentials);
@@ -514,6 +513,5 @@ public final class Authenticator implements AutoCloseable {
   @Override
   public void close() {
     checks.close();
-
   }
 }

@@ -10,8 +10,7 @@ import java.util.Optional;
  * @param identity certificate of the listener; empty without TLS
  */
 public record ListenerSecurity(
-    Optional<Authenticator> authenticator,
-    Optional<TlsIdentity> identity) {
+    Optional<Authenticator> authenticator, Optional<TlsIdentity> identity) {
   /** A listener without authentication and TLS. */
   public static final ListenerSecurity NONE =
       new ListenerSecurity(Optional.empty(), Optional.empty());

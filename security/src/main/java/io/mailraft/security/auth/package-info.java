@@ -4,12 +4,11 @@
  * <h2>Purpose</h2>
  *
  * {@link io.mailraft.security.auth.Authenticator} verifies credentials with the accounts of the
- * cluster, the users file or hooks. {@link
- * io.mailraft.security.account.AccountStore} changes the accounts of the cluster, and {@link
- * io.mailraft.security.account.ClusterAccounts} is the copy that logins use. {@link
- * io.mailraft.security.auth.ConsoleSessions} are those of the web console. {@link
- * io.mailraft.security.account.Account} is the result and is attached to the HTTP request or SMTP
- * session. {@link io.mailraft.security.auth.TlsIdentity} is a listener's certificate. {@code
+ * cluster, the users file or hooks. {@link io.mailraft.security.account.AccountStore} changes the
+ * accounts of the cluster, and {@link io.mailraft.security.account.ClusterAccounts} is the copy
+ * that logins use. {@link io.mailraft.security.auth.ConsoleSessions} are those of the web console.
+ * {@link io.mailraft.security.account.Account} is the result and is attached to the HTTP request or
+ * SMTP session. {@link io.mailraft.security.auth.TlsIdentity} is a listener's certificate. {@code
  * AccessControl} holds all of them for a node.
  *
  * <h2>Invariants</h2>
@@ -20,7 +19,8 @@
  *
  * <h2>Threads</h2>
  *
- * Password hashes are computed on a few platform threads, and hooks are called on their own threads. Virtual threads watch files, read changed accounts and write the times of logins.
+ * Password hashes are computed on a few platform threads, and hooks are called on their own
+ * threads. Virtual threads watch files, read changed accounts and write the times of logins.
  *
  * <h2>Failure</h2>
  *

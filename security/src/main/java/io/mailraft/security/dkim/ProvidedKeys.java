@@ -28,7 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DKIM keys that the operator's application returns with its decision about a message. Each key is stored once, and messages contain only its id. Thread-safe.
+ * DKIM keys that the operator's application returns with its decision about a message. Each key is
+ * stored once, and messages contain only its id. Thread-safe.
  */
 public final class ProvidedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(ProvidedKeys.class);

@@ -1,8 +1,5 @@
 package io.mailraft.security.account;
 
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.nio.file.StandardCopyOption;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.security.auth.Authenticator;
@@ -10,9 +7,12 @@ import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -29,27 +29,17 @@ public final class AccessFixtures {
     return access(users, 20, 100);
   }
 
-  public static AccessConfig access(
-      Optional<Path> users, int perAddress, int perAccount) {
+  public static AccessConfig access(Optional<Path> users, int perAddress, int perAccount) {
     return new AccessConfig(
-        users,
-        Duration.ofSeconds(30),
-        perAddress,
-        perAccount,
-        Duration.ofMinutes(10),
-        2);
+        users, Duration.ofSeconds(30), perAddress, perAccount, Duration.ofMinutes(10), 2);
   }
 
   /** Returns an authenticator of a node whose cluster has no accounts. */
   public static Authenticator authenticator(
-      AccessConfig config, PluginLogins hooks, FileWatcher watcher, LongSupplier nanoTime) throws IOException {
+      AccessConfig config, PluginLogins hooks, FileWatcher watcher, LongSupplier nanoTime)
+      throws IOException {
     return new Authenticator(
-        config,
-        watcher,
-        ClusterAccounts.none(),
-        hooks,
-        InstantSource.system(),
-        nanoTime);
+        config, watcher, ClusterAccounts.none(), hooks, InstantSource.system(), nanoTime);
   }
 
   /** Adds an account with the cheapest hash, because tests check many passwords. */

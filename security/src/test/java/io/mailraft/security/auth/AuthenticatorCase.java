@@ -1,8 +1,7 @@
 package io.mailraft.security.auth;
 
-
-import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.config.node.AccessConfig;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.Credentials;
@@ -23,7 +22,7 @@ public abstract class AuthenticatorCase {
   protected static final InetAddress HERE = InetAddress.ofLiteral("192.0.2.1");
   protected static final InetAddress THERE = InetAddress.ofLiteral("192.0.2.2");
   protected static final Duration TIMEOUT = Duration.ofSeconds(60);
-  
+
   /** Limits of {@link LoginLimiter}, for tests in other packages. */
   protected static final Duration INTERVAL = LoginLimiter.INTERVAL;
 
@@ -47,8 +46,10 @@ public abstract class AuthenticatorCase {
     return directory.resolve("users");
   }
 
-  protected Authenticator authenticator(AccessConfig config, PluginLogins hooks) throws IOException {
-    Authenticator authenticator = AccessFixtures.authenticator(config, hooks, follower, nanoTime::get);
+  protected Authenticator authenticator(AccessConfig config, PluginLogins hooks)
+      throws IOException {
+    Authenticator authenticator =
+        AccessFixtures.authenticator(config, hooks, follower, nanoTime::get);
     open.add(authenticator);
     return authenticator;
   }

@@ -213,7 +213,8 @@ class AuthenticatorTest extends AuthenticatorCase {
             return CompletableFuture.completedFuture(new AuthResult.Denied());
           }
         };
-    assertTokensAreLimited(authenticator(AccessFixtures.access(Optional.empty(), 3, 100), denying), "");
+    assertTokensAreLimited(
+        authenticator(AccessFixtures.access(Optional.empty(), 3, 100), denying), "");
   }
 
   private static void assertTokensAreLimited(Authenticator authenticator, String end)

@@ -47,7 +47,8 @@ import picocli.CommandLine.Help.Ansi;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AccessTest {
   /** Line that {@code htpasswd -B} wrote for the password s3cret. */
-  private static final String ALICE = "alice:$2y$05$LVOJL3wPNy7l55qskustIeKhj0YwEXmem35R0XMykR7tfwHRvMKNe";
+  private static final String ALICE =
+      "alice:$2y$05$LVOJL3wPNy7l55qskustIeKhj0YwEXmem35R0XMykR7tfwHRvMKNe";
 
   private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
   private static final String DEFER_RESPONSE =

@@ -37,7 +37,8 @@ class PasswordInLogTest {
   private Path users() throws IOException {
     // Written by htpasswd -B for the correct password.
     return Files.writeString(
-        directory.resolve("users"), "sam:$2y$05$bEWg15zpwM5phBvbQxdI7OwkfKUHw3nENOQS33iyEodL31mfSUXVu\n");
+        directory.resolve("users"),
+        "sam:$2y$05$bEWg15zpwM5phBvbQxdI7OwkfKUHw3nENOQS33iyEodL31mfSUXVu\n");
   }
 
   private static int submitByHttp(NodeProcess node, String password) throws Exception {

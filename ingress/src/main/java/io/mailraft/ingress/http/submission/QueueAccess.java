@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.submission;
 
-import java.util.function.BooleanSupplier;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
@@ -18,6 +17,7 @@ import io.mailraft.security.account.Account;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * Access of HTTP clients to the queue. Each client sees only the messages that its rights cover;

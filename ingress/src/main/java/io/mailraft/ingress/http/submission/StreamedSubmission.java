@@ -275,7 +275,11 @@ public final class StreamedSubmission implements AutoCloseable {
     try (HookChain hooks = context.context().hooks()) {
       return hooks.hasSenderHooks()
           ? clientInfo.checkSender(
-              hooks, context.context().listener(), mail.sender(), mail.smtpUtf8(), HookDecision.NONE)
+              hooks,
+              context.context().listener(),
+              mail.sender(),
+              mail.smtpUtf8(),
+              HookDecision.NONE)
           : HookDecision.NONE;
     }
   }

@@ -17,8 +17,8 @@ import java.util.function.BooleanSupplier;
 /**
  * Access of HTTP clients to the suppression list. An account can read and change its own entries,
  * and with the right {@code operate} all entries. A client without an account can access the
- * entries for all mail, unless a users file or a hook provides accounts. So the first account of the
- * cluster does not lock it out.
+ * entries for all mail, unless a users file or a hook provides accounts. So the first account of
+ * the cluster does not lock it out.
  */
 public final class SuppressionAccess {
   private final SuppressionList list;
