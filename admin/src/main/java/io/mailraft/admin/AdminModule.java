@@ -122,20 +122,21 @@ public final class AdminModule {
             InstantSource.system());
     return new AdminServices(
         List.of(
-            new AdminService(
+            new ClusterService(
                 context.config(),
-                settings,
                 this::notices,
                 clusterNotices,
                 version,
                 queue,
                 context.router(),
+                delivery.dns()::dnssec),
+            new DocumentService(queue, settings, delivery::route, security.secrets()),
+            new DiagnosticsService(
+                context.config(),
+                context.router(),
                 policy.access()::trustsRouting,
-                delivery::route,
-                delivery.dns()::dnssec,
                 domainCheck,
                 recipientProbe,
-                security.secrets(),
                 context.replies(),
                 rewritingTrial()),
             new QueueAdminService(queue, InstantSource.system()),
@@ -144,7 +145,8 @@ public final class AdminModule {
                 queue.members(),
                 security.joins().tokens(),
                 security.joins().rotations()),
-            new KeysService(security.secrets(), security.dkimKeys()),
+            new SecretService(security.secrets()),
+            new DkimKeyService(security.dkimKeys()),
             backups,
             new SuppressionService(policy.suppressionList()),
             traffic,

@@ -74,7 +74,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
 
   @Override
   public void createBackup(CreateBackupRequest request, StreamObserver<BackupPart> observer) {
-    OperationRpcs.checkAuthor(request.getAuthor());
+    RequestTexts.checkAuthor(request.getAuthor());
     if (queue.restorer().restore().filter(restore -> !restore.getComplete()).isPresent()) {
       throw error(
           Status.FAILED_PRECONDITION, "the restore of this cluster is incomplete; repeat it first");
@@ -217,7 +217,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
     respond(
         observer,
         () -> {
-          OperationRpcs.checkAuthor(request.getAuthor());
+          RequestTexts.checkAuthor(request.getAuthor());
           BackupHeader header = record(request.getHeader()).getHeader();
           if (header.getId().isEmpty() || !header.getId().equals(request.getBackup())) {
             throw new IllegalArgumentException(

@@ -58,7 +58,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private DrainNodeResponse drain(DrainNodeRequest request) throws QueueException {
-    OperationRpcs.check(request.getAuthor(), request.getReason());
+    RequestTexts.check(request.getAuthor(), request.getReason());
     boolean changed =
         drains.drain(
             request.getNode(),
@@ -82,7 +82,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private UndrainNodeResponse undrain(UndrainNodeRequest request) throws QueueException {
-    OperationRpcs.checkAuthor(request.getAuthor());
+    RequestTexts.checkAuthor(request.getAuthor());
     boolean changed = drains.end(request.getNode());
     if (changed) {
       LOG.info("drain ended node={} author=\"{}\"", request.getNode(), request.getAuthor());
@@ -126,7 +126,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private RemoveMemberResponse remove(RemoveMemberRequest request) throws QueueException {
-    OperationRpcs.checkAuthor(request.getAuthor());
+    RequestTexts.checkAuthor(request.getAuthor());
     boolean changed = members.remove(request.getNode(), request.getForce());
     if (changed) {
       LOG.info("node is removed node={} author=\"{}\"", request.getNode(), request.getAuthor());
@@ -140,7 +140,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private AddShardsResponse addShards(AddShardsRequest request) throws QueueException {
-    OperationRpcs.checkAuthor(request.getAuthor());
+    RequestTexts.checkAuthor(request.getAuthor());
     boolean changed = members.addShards(request.getShards());
     if (changed) {
       LOG.info(
@@ -156,7 +156,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   private SetReplicasResponse setReplicas(SetReplicasRequest request) throws QueueException {
-    OperationRpcs.checkAuthor(request.getAuthor());
+    RequestTexts.checkAuthor(request.getAuthor());
     boolean changed = members.setReplicas(request.getReplicas());
     if (changed) {
       LOG.info(
@@ -185,7 +185,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
     respond(
         observer,
         () -> {
-          OperationRpcs.checkAuthor(request.getAuthor());
+          RequestTexts.checkAuthor(request.getAuthor());
           KeyRotation rotation = rotations.begin();
           LOG.info(
               "keys are replaced rotation={} author=\"{}\"", rotation.getId(), request.getAuthor());

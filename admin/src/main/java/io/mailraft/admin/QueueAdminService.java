@@ -3,7 +3,13 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.diagnose.FindDeliveriesRpc;
+import io.mailraft.admin.diagnose.WhyRpc;
+import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ChangeMessageResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.FindDeliveriesRequest;
+import io.mailraft.api.admin.FindDeliveriesResponse;
 import io.mailraft.api.admin.GetOperationRequest;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
@@ -16,10 +22,13 @@ import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
+import io.mailraft.api.admin.WhyRequest;
+import io.mailraft.api.admin.WhyResponse;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.selection.DeliverySelection;
@@ -31,7 +40,7 @@ import java.util.Locale;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 
-/** gRPC service for views of the queue, selections of deliveries, and operations on them. */
+/** gRPC service for views of the queue, and for operations on messages and selections. */
 public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   private static final int PAGE_DEFAULT = 100;
   private static final int TEXT_CHARS_MAX = 500;
@@ -109,25 +118,30 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   @Override
   public void createOperation(
       CreateOperationRequest request, StreamObserver<QueueOperation> observer) {
-    respond(observer, () -> operations.create(checked(request)));
+    respond(
+        observer,
+        () -> {
+          check(request.getAuthor(), request.getReason(), request.getZone(), request.getText());
+          return operations.create(request);
+        });
   }
 
-  private CreateOperationRequest checked(CreateOperationRequest request) {
-    OperationRpcs.check(request.getAuthor(), request.getReason());
-    if (!request.getText().isEmpty()) {
-      OperationRpcs.checkText("text", request.getText(), TEXT_CHARS_MAX);
+  /** Checks the fields that operations on a selection and on one message have. */
+  private void check(String author, String reason, String zone, String text) {
+    RequestTexts.check(author, reason);
+    if (!text.isEmpty()) {
+      RequestTexts.checkText("text", text, TEXT_CHARS_MAX);
     }
     boolean knownZone =
-        request.getZone().isEmpty()
+        zone.isEmpty()
             || queue
-                .settings()
-                .filter(document -> document.zones().containsKey(request.getZone()))
+                .assignment()
+                .map(NodeAssignment::settings)
+                .filter(document -> document.zones().containsKey(zone))
                 .isPresent();
     if (!knownZone) {
-      throw new IllegalArgumentException(
-          "zone: the cluster has no zone '" + request.getZone() + "'");
+      throw new IllegalArgumentException("zone: the cluster has no zone '" + zone + "'");
     }
-    return request;
   }
 
   @Override
@@ -155,5 +169,27 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
     respond(
         observer,
         () -> ListOperationsResponse.newBuilder().addAllOperations(operations.all()).build());
+  }
+
+  @Override
+  public void why(WhyRequest request, StreamObserver<WhyResponse> observer) {
+    respond(observer, () -> new WhyRpc(queue, clock).handle(request));
+  }
+
+  @Override
+  public void findDeliveries(
+      FindDeliveriesRequest request, StreamObserver<FindDeliveriesResponse> observer) {
+    respond(observer, () -> new FindDeliveriesRpc(queue.history()).handle(request));
+  }
+
+  @Override
+  public void changeMessage(
+      ChangeMessageRequest request, StreamObserver<ChangeMessageResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          check(request.getAuthor(), request.getReason(), request.getZone(), request.getText());
+          return new ChangeMessageRpc(queue.operations()).handle(request);
+        });
   }
 }

@@ -2,6 +2,7 @@ package io.mailraft.admin;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.mailraft.api.admin.Target;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.value.DomainName;
@@ -37,21 +38,16 @@ final class SuspensionTargets {
   }
 
   /** Returns the target in its canonical form. */
-  SuspensionTarget read(String kindText, String name) {
-    Kind kind =
-        kindText.isEmpty()
-            ? Kind.ZONE
-            : Kind.of(kindText)
-                .orElseThrow(() -> invalid("kind: must be zone, domain, site, source or account"));
-    return new SuspensionTarget(
-        kind,
-        switch (kind) {
-          case ZONE -> name;
-          case DOMAIN -> domain(kind, name);
-          case SITE -> site(name);
-          case SOURCE -> source(name);
-          case ACCOUNT -> account(name);
-        });
+  SuspensionTarget read(Target target) {
+    return switch (target.getKindCase()) {
+      case ZONE -> new SuspensionTarget(Kind.ZONE, target.getZone());
+      case DOMAIN -> new SuspensionTarget(Kind.DOMAIN, domain(Kind.DOMAIN, target.getDomain()));
+      case SITE -> new SuspensionTarget(Kind.SITE, site(target.getSite()));
+      case SOURCE -> new SuspensionTarget(Kind.SOURCE, source(target.getSource()));
+      case ACCOUNT -> new SuspensionTarget(Kind.ACCOUNT, account(target.getAccount()));
+      case KIND_NOT_SET ->
+          throw invalid("target: one of zone, domain, site, source and account is required");
+    };
   }
 
   /** Returns the hosts of a site. {@code mailraft status} shows sites with their ports. */

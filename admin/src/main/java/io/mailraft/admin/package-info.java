@@ -7,13 +7,14 @@
  * VerifyState}), shows which zone a message would use ({@code Route}), explains what deliveries
  * wait for ({@code Why}) and shows the use of quotas ({@code Quota}). It reads and replaces the
  * cluster document ({@code ApplyDocument}, {@code GetDocument}, {@code DocumentHistory}), and
- * changes the deliveries of messages and zones ({@code OrderMessage}, {@code OrderZone}).
+ * changes the deliveries of messages and zones ({@code ChangeMessage}, {@code Suspend}, {@code
+ * Resume}).
  *
  * <p>{@link io.mailraft.admin.AdminModule} creates and starts the parts of this module.
  *
  * <h2>Invariants</h2>
  *
- * Only {@code OrderMessage} and {@code OrderZone} change deliveries. A cluster document is
+ * Only {@code ChangeMessage} and operations on selections change deliveries. A cluster document is
  * validated completely before it is proposed, including open deliveries of removed zones. It
  * replaces only the version that its author has seen. {@code VerifyState} writes one checksum
  * record to the log of each group. {@code Route} uses the same router and header parser as the

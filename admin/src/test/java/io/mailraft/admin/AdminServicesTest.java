@@ -17,20 +17,24 @@ import io.mailraft.admin.audit.AuditLog;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.admin.call.ErrorStatus;
 import io.mailraft.api.admin.AccountsGrpc;
-import io.mailraft.api.admin.AdminGrpc;
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.DiagnosticsGrpc;
+import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.DocumentHistoryRequest;
 import io.mailraft.api.admin.DocumentHistoryResponse;
-import io.mailraft.api.admin.KeysGrpc;
-import io.mailraft.api.admin.OrderZoneRequest;
-import io.mailraft.api.admin.OrderZoneResponse;
+import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.admin.SetSecretResponse;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.admin.SuppressionsGrpc;
+import io.mailraft.api.admin.SuspendRequest;
+import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.api.admin.Suspension;
+import io.mailraft.api.admin.Target;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.config.node.AccessRight;
@@ -56,7 +60,7 @@ class AdminServicesTest {
   private static Server server;
 
   /** Service whose responses show the caller. */
-  private static final class Calls extends AdminGrpc.AdminImplBase {
+  private static final class Calls extends ClusterGrpc.ClusterImplBase {
     @Override
     public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
       Caller caller = Caller.current();
@@ -70,19 +74,21 @@ class AdminServicesTest {
     }
 
     @Override
-    public void orderZone(OrderZoneRequest request, StreamObserver<OrderZoneResponse> observer) {
+    public void suspend(SuspendRequest request, StreamObserver<SuspendResponse> observer) {
       ErrorStatus.respond(
           observer,
           () -> {
-            if (request.getZone().isEmpty()) {
+            if (request.getTarget().getZone().isEmpty()) {
               throw new NoSuchElementException("no such zone");
             }
-            return OrderZoneResponse.newBuilder()
+            return SuspendResponse.newBuilder()
                 .setSuspension(Suspension.newBuilder().setAuthor(request.getAuthor()))
                 .build();
           });
     }
+  }
 
+  private static final class Documents extends DocumentsGrpc.DocumentsImplBase {
     @Override
     public void documentHistory(
         DocumentHistoryRequest request, StreamObserver<DocumentHistoryResponse> observer) {
@@ -90,7 +96,7 @@ class AdminServicesTest {
     }
   }
 
-  private static final class Secrets extends KeysGrpc.KeysImplBase {
+  private static final class Secrets extends SecretsGrpc.SecretsImplBase {
     @Override
     public void setSecret(SetSecretRequest request, StreamObserver<SetSecretResponse> observer) {
       observer.onNext(SetSecretResponse.getDefaultInstance());
@@ -100,7 +106,8 @@ class AdminServicesTest {
 
   @BeforeAll
   static void start() {
-    AdminServices services = new AdminServices(List.of(new Calls(), new Secrets()), AUDIT::add);
+    AdminServices services =
+        new AdminServices(List.of(new Calls(), new Documents(), new Secrets()), AUDIT::add);
     server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -149,16 +156,19 @@ class AdminServicesTest {
     return builder.build(type);
   }
 
-  private static AdminGrpc.AdminBlockingStub admin(String path, String right) {
-    return stub(AdminGrpc.AdminBlockingStub.class, path, right);
+  private static ClusterGrpc.ClusterBlockingStub admin(String path, String right) {
+    return stub(ClusterGrpc.ClusterBlockingStub.class, path, right);
   }
 
   @Test
   void every_method_states_who_may_call_it() {
     for (ServiceDescriptor service :
         List.of(
-            AdminGrpc.getServiceDescriptor(),
-            KeysGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            DocumentsGrpc.getServiceDescriptor(),
+            DiagnosticsGrpc.getServiceDescriptor(),
+            DkimKeysGrpc.getServiceDescriptor(),
+            SecretsGrpc.getServiceDescriptor(),
             WebhooksGrpc.getServiceDescriptor(),
             SuppressionsGrpc.getServiceDescriptor(),
             AccountsGrpc.getServiceDescriptor(),
@@ -202,10 +212,9 @@ class AdminServicesTest {
         .isEqualTo(Status.Code.UNAUTHENTICATED);
     assertThat(status(() -> admin("accounts", "none").status(StatusRequest.getDefaultInstance())))
         .isEqualTo(Status.Code.PERMISSION_DENIED);
-    assertThatThrownBy(
-            () -> admin("accounts", "READ").orderZone(OrderZoneRequest.getDefaultInstance()))
+    assertThatThrownBy(() -> admin("accounts", "READ").suspend(SuspendRequest.getDefaultInstance()))
         .hasMessageContaining(
-            "account READ-account does not have the role operate, which OrderZone requires");
+            "account READ-account does not have the role operate, which Suspend requires");
   }
 
   private static Status.Code status(Runnable call) {
@@ -219,28 +228,31 @@ class AdminServicesTest {
 
   @Test
   void the_author_of_a_change_is_the_account_and_the_change_is_logged() throws Exception {
-    OrderZoneRequest request =
-        OrderZoneRequest.newBuilder().setZone("bulk").setAuthor("somebody else").build();
-    OrderZoneResponse byAccount = admin("accounts", "OPERATE").orderZone(request);
+    SuspendRequest request =
+        SuspendRequest.newBuilder()
+            .setTarget(Target.newBuilder().setZone("bulk"))
+            .setAuthor("somebody else")
+            .build();
+    SuspendResponse byAccount = admin("accounts", "OPERATE").suspend(request);
     assertThat(byAccount.getSuspension().getAuthor()).isEqualTo("OPERATE-account");
     AuditLog.Entry entry = AUDIT.take();
     assertThat(entry.caller().name()).isEqualTo("OPERATE-account");
-    assertThat(entry.method()).isEqualTo("OrderZone");
+    assertThat(entry.method()).isEqualTo("Suspend");
     assertThat(entry.request()).isEqualTo(request.toBuilder().setAuthor("OPERATE-account").build());
     assertThat(entry.error()).isEmpty();
 
-    OrderZoneResponse byOperator = admin("port", "").orderZone(request);
+    SuspendResponse byOperator = admin("port", "").suspend(request);
     assertThat(byOperator.getSuspension().getAuthor()).isEqualTo("somebody else");
     assertThat(AUDIT.take().caller().adminPort()).isTrue();
 
-    assertThat(status(() -> admin("port", "").orderZone(OrderZoneRequest.getDefaultInstance())))
+    assertThat(status(() -> admin("port", "").suspend(SuspendRequest.getDefaultInstance())))
         .isEqualTo(Status.Code.NOT_FOUND);
     assertThat(AUDIT.take().error()).hasValue("no such zone");
   }
 
   @Test
   void secrets_do_not_reach_the_audit_log() throws Exception {
-    KeysGrpc.KeysBlockingStub keys = stub(KeysGrpc.KeysBlockingStub.class, "port", "");
+    SecretsGrpc.SecretsBlockingStub keys = stub(SecretsGrpc.SecretsBlockingStub.class, "port", "");
     var _ =
         keys.setSecret(
             SetSecretRequest.newBuilder()
@@ -254,7 +266,9 @@ class AdminServicesTest {
   @Test
   void internal_errors_reveal_nothing() {
     assertThatThrownBy(
-            () -> admin("port", "").documentHistory(DocumentHistoryRequest.getDefaultInstance()))
+            () ->
+                stub(DocumentsGrpc.DocumentsBlockingStub.class, "port", "")
+                    .documentHistory(DocumentHistoryRequest.getDefaultInstance()))
         .hasMessage("INTERNAL: internal error; the log of the node has details");
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.admin.Target;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
@@ -64,7 +65,7 @@ class SuspensionTargetsTest {
             "2001:db8::1", "2001:db8::1")
         .forEach(
             (name, host) ->
-                assertThat(targets.read("site", name))
+                assertThat(targets.read(Target.newBuilder().setSite(name).build()))
                     .isEqualTo(new SuspensionTarget(Kind.SITE, host)));
   }
 
@@ -81,11 +82,16 @@ class SuspensionTargetsTest {
             new ClusterDocument(1, "", "", 0));
     SuspensionTargets targets = new SuspensionTargets(() -> Optional.of(settings), () -> cluster);
     for (String address : new String[] {"192.0.2.1", "192.0.2.2"}) {
-      assertThatCode(() -> targets.checkExists(targets.read("source", address)))
+      assertThatCode(
+              () ->
+                  targets.checkExists(targets.read(Target.newBuilder().setSource(address).build())))
           .as(address)
           .doesNotThrowAnyException();
     }
-    assertThatThrownBy(() -> targets.checkExists(targets.read("source", "192.0.2.3")))
+    assertThatThrownBy(
+            () ->
+                targets.checkExists(
+                    targets.read(Target.newBuilder().setSource("192.0.2.3").build())))
         .hasMessageContaining(
             "no node sends from 192.0.2.3; the sources are 192.0.2.1, 192.0.2.2, n1");
   }

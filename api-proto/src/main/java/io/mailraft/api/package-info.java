@@ -3,9 +3,10 @@
  *
  * <h2>Purpose</h2>
  *
- * {@code admin.proto} is the public admin API. {@code link.proto} holds the calls between nodes,
- * {@code log.proto} the records of the Raft logs, {@code stored.proto} the values in the databases.
- * The Java classes in the packages below this one are generated.
+ * The files of the package {@code mailraft.admin.v1} are the public admin API. {@code link.proto}
+ * holds the calls between nodes, {@code log.proto} the records of the Raft logs, {@code
+ * stored.proto} the values in the databases. The Java classes in the packages below this one are
+ * generated.
  *
  * <h2>Invariants</h2>
  *

@@ -1,6 +1,6 @@
 package io.mailraft.ops;
 
-import io.mailraft.ops.command.VersionProvider;
+import io.mailraft.ops.command.BaseCommand;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,10 +11,8 @@ import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Prints a completion script, which is generated from the definitions of the commands. */
 @Command(
@@ -25,10 +23,8 @@ import picocli.CommandLine.Spec;
       "zsh: mailraft completion zsh > ~/.mailraft-completion, and in ~/.zshrc, after compinit:"
           + " source ~/.mailraft-completion",
       "fish: mailraft completion fish > ~/.config/fish/completions/mailraft.fish"
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class CompletionCommand implements Callable<Integer> {
+    })
+final class CompletionCommand extends BaseCommand implements Callable<Integer> {
   private static final String NAME = "mailraft";
 
   /** Shells with completion. */
@@ -46,12 +42,10 @@ final class CompletionCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "SHELL", description = "bash, zsh or fish.")
   private Shell shell = Shell.BASH;
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() {
-    CommandLine root = spec.root().commandLine();
-    PrintWriter out = spec.commandLine().getOut();
+    CommandLine root = commandLine().getParent();
+    PrintWriter out = out();
     switch (shell) {
       // The script also runs in zsh, with the completion functions of bash that zsh has.
       case BASH, ZSH -> out.print(AutoComplete.bash(NAME, root));

@@ -15,10 +15,11 @@ import io.mailraft.ops.cluster.NodeCommand;
 import io.mailraft.ops.cluster.ShardsCommand;
 import io.mailraft.ops.cluster.StatusCommand;
 import io.mailraft.ops.cluster.VerifyStateCommand;
+import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
-import io.mailraft.ops.command.VersionProvider;
 import io.mailraft.ops.diagnose.CheckCommand;
 import io.mailraft.ops.diagnose.ProbeCommand;
 import io.mailraft.ops.diagnose.RouteCommand;
@@ -52,8 +53,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
     name = "mailraft",
     description = "Operates a Mailraft cluster.",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       InitCommand.class,
@@ -121,6 +120,9 @@ public final class Main {
 
   public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
     CommandLine line = commands(args.length == 0 ? "" : args[0]);
+    BaseCommand.prepare(line);
+    AdminCommand.addServerOptions(line);
+    line.setExecutionStrategy(AdminCommand::execute);
     line.setOut(out);
     line.setErr(err);
     line.setColorScheme(CommandLine.Help.defaultColorScheme(ansi));
@@ -178,7 +180,7 @@ public final class Main {
     if (error instanceof AdminRefusedException refusal) {
       line.getErr().println(ConsoleText.printableLines(String.valueOf(refusal.getMessage())));
       return refusal.reason() == AdminRefusedException.Reason.INPUT
-          ? line.getCommandSpec().exitCodeOnInvalidInput()
+          ? ExitStatus.USAGE
           : ExitStatus.FAILED;
     }
     line.getErr().println("mailraft: " + ConsoleText.printable(String.valueOf(error.getMessage())));
@@ -194,7 +196,7 @@ public final class Main {
     PrintWriter err = line.getErr();
     err.println("mailraft: " + ConsoleText.printable(String.valueOf(error.getMessage())));
     if (UnmatchedArgumentException.printSuggestions(error, err)) {
-      return line.getCommandSpec().exitCodeOnInvalidInput();
+      return ExitStatus.USAGE;
     }
     if (!line.getSubcommands().isEmpty()) {
       line.usage(err); // lists the subcommands, one of which is missing
@@ -204,6 +206,6 @@ public final class Main {
               + line.getCommandSpec().qualifiedName()
               + " --help\" shows the arguments and options");
     }
-    return line.getCommandSpec().exitCodeOnInvalidInput();
+    return ExitStatus.USAGE;
   }
 }

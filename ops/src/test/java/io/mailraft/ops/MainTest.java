@@ -8,12 +8,14 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.okhttp.OkHttpServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.admin.AdminGrpc;
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.ListProblemsRequest;
 import io.mailraft.api.admin.ListProblemsResponse;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.ReplicaChecksum;
@@ -80,13 +82,22 @@ class MainTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 InsecureServerCredentials.create())
             .addService(
-                new AdminGrpc.AdminImplBase() {
+                new ClusterGrpc.ClusterImplBase() {
                   @Override
                   public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
                     reply.onNext(status);
                     reply.onCompleted();
                   }
 
+                  @Override
+                  public void verifyState(
+                      VerifyStateRequest request, StreamObserver<VerifyStateResponse> reply) {
+                    reply.onNext(verified);
+                    reply.onCompleted();
+                  }
+                })
+            .addService(
+                new DiagnosticsGrpc.DiagnosticsImplBase() {
                   @Override
                   public void route(RouteRequest request, StreamObserver<RouteResponse> reply) {
                     routeRequests.add(request);
@@ -98,7 +109,9 @@ class MainTest {
                     reply.onNext(routed);
                     reply.onCompleted();
                   }
-
+                })
+            .addService(
+                new QueueAdminGrpc.QueueAdminImplBase() {
                   @Override
                   public void why(WhyRequest request, StreamObserver<WhyResponse> reply) {
                     if (!request.getId().equals(ID)) {
@@ -107,13 +120,6 @@ class MainTest {
                       return;
                     }
                     reply.onNext(WhyResponse.newBuilder().setId(ID).setMore(true).build());
-                    reply.onCompleted();
-                  }
-
-                  @Override
-                  public void verifyState(
-                      VerifyStateRequest request, StreamObserver<VerifyStateResponse> reply) {
-                    reply.onNext(verified);
                     reply.onCompleted();
                   }
                 })

@@ -21,9 +21,9 @@ import io.mailraft.policy.suppression.SuppressionFilter;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.auth.AccessControl;
 import io.mailraft.security.secrets.SecretStore;
@@ -120,8 +120,7 @@ public final class PolicyModule implements AutoCloseable {
         .orElse(SuppressionSettings.NONE);
   }
 
-  private void applyAfterClaim(Claim claim, MessageOperations.Action action, String reason)
-      throws QueueException {
+  private void applyAfterClaim(Claim claim, Operation action, String reason) throws QueueException {
     queue
         .operations(OwnerFilter.ALL)
         .applyAfterClaim(action, MessageId.parse(claim.messageId()), claim.seq(), reason);

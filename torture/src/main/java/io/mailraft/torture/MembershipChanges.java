@@ -2,6 +2,7 @@ package io.mailraft.torture;
 
 import io.mailraft.api.admin.ListMembersRequest;
 import io.mailraft.api.admin.MemberState;
+import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.testkit.cluster.LocalCluster;
@@ -197,7 +198,10 @@ final class MembershipChanges {
     try (AdminClient client = member(node).adminClient()) {
       Optional<io.mailraft.api.admin.Member> listed =
           client
-              .nodes(CALL_MAX, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()))
+              .call(
+                  NodesGrpc.getListMembersMethod(),
+                  ListMembersRequest.getDefaultInstance(),
+                  CALL_MAX)
               .getMembersList()
               .stream()
               .filter(member -> member.getName().equals(node.id()))

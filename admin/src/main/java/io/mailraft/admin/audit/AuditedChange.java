@@ -17,21 +17,20 @@ import io.mailraft.api.admin.AddShardsRequest;
 import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
-import io.mailraft.api.admin.MessageOrder;
-import io.mailraft.api.admin.OrderMessageRequest;
-import io.mailraft.api.admin.OrderZoneRequest;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
+import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
-import io.mailraft.api.admin.ZoneOrder;
+import io.mailraft.api.admin.SuspendRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +63,8 @@ record AuditedChange(String action, String target, String settings, String reaso
     if (isDryRun(request)) {
       return Optional.empty();
     }
-    // The response to an order has the selection. The request to run or stop it has only the id.
+    // The response to an operation has the selection. The request to run or stop it has only the
+    // id.
     if (call.response().orElse(request) instanceof QueueOperation operation) {
       CreateOperationRequest created = operation.getRequest();
       return !created.getRun()
@@ -75,28 +75,31 @@ record AuditedChange(String action, String target, String settings, String reaso
                   : change(created.getAction(), target(created), created));
     }
     return switch (request) {
-      // The call has failed, so its action can be any text. Each action has a limit of entries.
-      case CreateOperationRequest order ->
-          order.getRun()
+      // The action of a failed call can be any text. Each action has a limit of entries.
+      case CreateOperationRequest operation ->
+          operation.getRun()
               ? Optional.of(
-                  change(words(call.method()), order.getAction() + " " + target(order), order))
+                  change(
+                      words(call.method()),
+                      operation.getAction() + " " + target(operation),
+                      operation))
               : Optional.empty();
-      case OrderZoneRequest order when order.getOrder() != ZoneOrder.ZONE_ORDER_UNSPECIFIED ->
-          Optional.of(
-              change(
-                  order.getOrder() == ZoneOrder.ZONE_SUSPEND ? "suspend" : "resume",
-                  (order.getKind().isEmpty() ? "zone" : order.getKind()) + " " + order.getZone(),
-                  order));
-      case OrderMessageRequest order
-          when order.getOrder() != MessageOrder.MESSAGE_ORDER_UNSPECIFIED ->
-          Optional.of(
-              change(
-                  action(order.getOrder()),
-                  "message " + order.getId() + (order.getSeq() == 0 ? "" : " " + order.getSeq()),
-                  order));
+      case SuspendRequest suspend ->
+          Optional.of(change("suspend", fields(suspend.getTarget()), suspend));
+      case ResumeRequest resume ->
+          Optional.of(change("resume", fields(resume.getTarget()), resume));
+      case ChangeMessageRequest message -> {
+        String target =
+            "message " + message.getId() + (message.getSeq() == 0 ? "" : " " + message.getSeq());
+        yield Optional.of(
+            call.error().isEmpty()
+                ? change(message.getAction(), target, message)
+                : change(words(call.method()), message.getAction() + " " + target, message));
+      }
       case EndSessionsRequest ended when ended.getAccount().isEmpty() ->
           Optional.of(change(words(call.method()), ended.getAll() ? "all" : "operators", ended));
-      case RotateKeysRequest order -> Optional.of(change(words(call.method()), "cluster", order));
+      case RotateKeysRequest rotation ->
+          Optional.of(change(words(call.method()), "cluster", rotation));
       case AddShardsRequest added ->
           Optional.of(change(words(call.method()), "up to " + added.getShards(), added));
       case SetReplicasRequest set ->
@@ -139,17 +142,6 @@ record AuditedChange(String action, String target, String settings, String reaso
     return field != null && request.getField(field).equals(true);
   }
 
-  private static String action(MessageOrder order) {
-    return switch (order) {
-      case MESSAGE_HOLD -> "hold";
-      case MESSAGE_RESUME -> "release";
-      case MESSAGE_SEND_NOW -> "retry";
-      case MESSAGE_CANCEL, MESSAGE_CANCEL_AND_NOTIFY -> "cancel";
-      case MESSAGE_ORDER_UNSPECIFIED, UNRECOGNIZED -> "change message";
-    };
-  }
-
-  /** Returns the filters of an order, and the new zone. */
   private static String addresses(List<Suppression> entries) {
     String first =
         entries.stream()
@@ -160,12 +152,15 @@ record AuditedChange(String action, String target, String settings, String reaso
     return more > 0 ? first + " and " + more + " more" : first;
   }
 
-  private static String target(CreateOperationRequest order) {
+  /** Returns the filters of an operation, and the new zone. */
+  private static String target(CreateOperationRequest operation) {
     String selected =
-        order.getSelection().equals(Selection.getDefaultInstance())
+        operation.getSelection().equals(Selection.getDefaultInstance())
             ? "all deliveries"
-            : fields(order.getSelection());
-    return order.getZone().isEmpty() ? selected : "to zone " + order.getZone() + ": " + selected;
+            : fields(operation.getSelection());
+    return operation.getZone().isEmpty()
+        ? selected
+        : "to zone " + operation.getZone() + ": " + selected;
   }
 
   /** Returns the names and values of all fields that are set. */

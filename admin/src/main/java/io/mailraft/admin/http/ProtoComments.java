@@ -39,7 +39,7 @@ final class ProtoComments {
   /**
    * Returns the comment of a service, method, message, field or enum value; empty if it has none.
    *
-   * @param name full name, like {@code mailraft.admin.v1.Admin.Status}
+   * @param name full name, like {@code mailraft.admin.v1.Cluster.Status}
    */
   String of(String name) {
     return comments.getOrDefault(name, "");

@@ -7,7 +7,7 @@ import { Bar, Choice, Cluster, Dialog, DialogButtons, Field, Problem, ReasonFiel
 
 /** Button, and what the operation does with the matching deliveries. */
 export const ACTIONS = {
-  retry: ["Retry", "Deferred deliveries are attempted now."],
+  retry: ["Retry", "Deferred deliveries are attempted now. Held and scheduled ones are not."],
   hold: ["Hold", "Deliveries are not attempted until they are released."],
   release: ["Release", "Held deliveries are attempted again."],
   move: ["Move", "Deliveries continue in another zone, from its addresses."],
@@ -172,6 +172,7 @@ export function OperationDetails({ operation }) {
     !ENDED.includes(operation.state) &&
     html`<p>${plural(operation.inDelivery, "delivery is", "deliveries are")} being attempted now. They change after the attempt, unless it succeeds.</p>`}
     ${operation.delivered > 0 && html`<p class="notice warn">${plural(operation.delivered, "delivery", "deliveries")} of this selection arrived already.</p>`}
+    ${operation.notice && html`<p class="notice warn"><${Text} value=${operation.notice} /></p>`}
     ${operation.error && html`<p class="notice bad"><${Text} value=${operation.error} /></p>`}
     <${Counts} title="Domains" rows=${operation.domains} /> <${Counts} title="Zones" rows=${operation.zones} />
     ${operation.endedMillis > 0 && html`<p class="muted">Ended <${Time} at=${operation.endedMillis} /></p>`}

@@ -3,7 +3,8 @@ import { useState } from "preact/hooks";
 import { paths, post } from "./api.js";
 import { Choice, ReasonButton, Text, html, useRole } from "./ui.js";
 
-const DURATIONS = [["", "until it is resumed"], ["30m", "30 minutes"], ["2h", "2 hours"], ["12h", "12 hours"], ["2d", "2 days"]];
+/** Minutes, and their text. */
+const DURATIONS = [["0", "until it is resumed"], ["30", "30 minutes"], ["120", "2 hours"], ["720", "12 hours"], ["2880", "2 days"]];
 
 const EFFECTS = {
   zone: "Mail of this zone waits.",
@@ -15,29 +16,24 @@ const EFFECTS = {
 
 /** @param suspended whether the target is suspended, so that the button resumes it */
 export function SuspensionButton({ kind, name, suspended, tone, onDone }) {
-  const [duration, setDuration] = useState("");
+  const [minutes, setMinutes] = useState("0");
   if (!useRole("OPERATE")) {
     return null;
   }
   const verb = suspended ? "Resume" : "Suspend";
-  const order = (reason) =>
-    post(paths.suspensions(), {
-      order: suspended ? "ZONE_RESUME" : "ZONE_SUSPEND",
-      kind,
-      zone: name,
-      reason,
-      duration: suspended ? "" : duration,
-    });
+  const target = { [kind]: name };
+  const change = (reason) =>
+    suspended ? post(paths.resume(), { target, reason }) : post(paths.suspend(), { target, reason, durationMillis: Number(minutes) * 60_000 });
   return html`
     <${ReasonButton}
       text=${`${verb} ${kind}`}
       title=${html`${verb} ${kind} <${Text} value=${name} />`}
       explanation=${suspended ? "Delivery continues at once." : `Running attempts are completed. ${EFFECTS[kind]}`}
       tone=${tone}
-      action=${order}
+      action=${change}
       onDone=${onDone}
     >
-      ${!suspended && html`<${Choice} label="Duration" value=${duration} options=${DURATIONS} onChange=${setDuration} />`}
+      ${!suspended && html`<${Choice} label="Duration" value=${minutes} options=${DURATIONS} onChange=${setMinutes} />`}
     <//>
   `;
 }

@@ -90,12 +90,15 @@ function Remedy({ kind, id, delivery, onDone }) {
       ? known.map((item) => html`<${SuspensionButton} kind=${item.kind} name=${item.name} suspended onDone=${onDone} />`)
       : html`<a href=${link(["zones"])}>All suspensions</a>`;
   }
-  const [text, order] = kind === "release" ? ["Release", "MESSAGE_RESUME"] : ["Retry now", "MESSAGE_SEND_NOW"];
+  // Mail that waits for the time that its sender has set is not retried.
+  if (kind === "retry" && !delivery.attempts) {
+    return null;
+  }
   return html`
     <${ReasonButton}
-      text=${text}
+      text=${kind === "release" ? "Release" : "Retry now"}
       tone="primary"
-      action=${(reason) => post(paths.messageOrder(id), { order, seq: delivery.seq, reason })}
+      action=${(reason) => post(paths.messageOperations(id), { action: kind, seq: delivery.seq, reason })}
       onDone=${onDone}
     />
   `;
@@ -109,7 +112,7 @@ function CancelButton({ id, delivery, onDone }) {
       <${ReasonButton}
         text="Cancel delivery"
         explanation="The recipient does not get the message. The sender gets no notification."
-        action=${(reason) => post(paths.messageOrder(id), { order: "MESSAGE_CANCEL", seq: delivery.seq, reason })}
+        action=${(reason) => post(paths.messageOperations(id), { action: "cancel", seq: delivery.seq, reason })}
         onDone=${onDone}
       />
     `

@@ -9,20 +9,24 @@ import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ChangeMessageResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.KeyInfo;
-import io.mailraft.api.admin.OrderZoneRequest;
-import io.mailraft.api.admin.OrderZoneResponse;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
 import io.mailraft.api.admin.RemoveSuppressionsResponse;
+import io.mailraft.api.admin.ResumeRequest;
+import io.mailraft.api.admin.ResumeResponse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
-import io.mailraft.api.admin.ZoneOrder;
+import io.mailraft.api.admin.SuspendRequest;
+import io.mailraft.api.admin.SuspendResponse;
+import io.mailraft.api.admin.Target;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
@@ -66,13 +70,27 @@ class AuditedChangeTest {
 
   @Test
   void a_suspension_names_its_target() {
-    OrderZoneRequest.Builder request =
-        OrderZoneRequest.newBuilder().setZone("192.0.2.10").setKind("source").setReason("listed");
-    OrderZoneResponse response = OrderZoneResponse.getDefaultInstance();
-    assertThat(change("OrderZone", request.setOrder(ZoneOrder.ZONE_SUSPEND).build(), response))
+    Target target = Target.newBuilder().setSource("192.0.2.10").build();
+    SuspendRequest suspend =
+        SuspendRequest.newBuilder().setTarget(target).setReason("listed").build();
+    ResumeRequest resume = ResumeRequest.newBuilder().setTarget(target).setReason("listed").build();
+    assertThat(change("Suspend", suspend, SuspendResponse.getDefaultInstance()))
         .isEqualTo("suspend | source 192.0.2.10 | listed");
-    assertThat(change("OrderZone", request.setOrder(ZoneOrder.ZONE_RESUME).build(), response))
+    assertThat(change("Resume", resume, ResumeResponse.getDefaultInstance()))
         .isEqualTo("resume | source 192.0.2.10 | listed");
+  }
+
+  @Test
+  void an_operation_on_a_message_has_the_word_of_its_command() {
+    ChangeMessageRequest request =
+        ChangeMessageRequest.newBuilder()
+            .setAction("release")
+            .setId("7")
+            .setSeq(2)
+            .setReason("checked")
+            .build();
+    assertThat(change("ChangeMessage", request, ChangeMessageResponse.getDefaultInstance()))
+        .isEqualTo("release | message 7 2 | checked");
   }
 
   @Test

@@ -1,7 +1,7 @@
 /**
  * Client of a node's admin API.
  *
- * <p>{@link io.mailraft.api.client.AdminClient} offers the calls of {@code admin.proto} as blocking
+ * <p>{@link io.mailraft.api.client.AdminClient} offers the calls of the admin API as blocking
  * methods with a timeout. A client talks to one node and may be used by several threads. If the
  * node gives no answer, a call throws {@link io.mailraft.api.client.UnreachableException}, whose
  * message names the address. If the node rejects the call, it throws {@link

@@ -12,9 +12,10 @@ import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.MessageOperations.Action;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.RoutingRule;
@@ -134,7 +135,11 @@ class NotificationSenderTest {
                   .build()));
       queue
           .operations(OwnerFilter.ALL)
-          .apply(Action.CANCEL_AND_NOTIFY, upload.id(), 0, "cancelled by the test", _ -> {});
+          .apply(
+              new OperationRequest(Operation.CANCEL, "cancelled by the test", "", "", true),
+              upload.id(),
+              0,
+              _ -> {});
       return upload.id();
     }
   }

@@ -8,7 +8,7 @@ import com.google.protobuf.Message;
 import io.grpc.protobuf.ProtoUtils;
 import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ListDeliveriesRequest;
-import io.mailraft.api.admin.OrderZoneRequest;
+import io.mailraft.api.admin.NodeStatus;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -36,7 +36,7 @@ class JsonMessagesTest {
           AddSuppressionsRequest.getDefaultInstance(),
           "{'entries':[{'address':'a'},{'until_millis':" + number + "}]}");
     }
-    assertRefused(OrderZoneRequest.getDefaultInstance(), "{'order':'" + DIGITS + "'}");
+    assertRefused(NodeStatus.getDefaultInstance(), "{'member':'" + DIGITS + "'}");
   }
 
   @Test

@@ -3,8 +3,9 @@ package io.mailraft.node.access;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.MethodDescriptor;
 import io.mailraft.api.admin.AccountInfo;
-import io.mailraft.api.admin.AccountsGrpc.AccountsBlockingStub;
+import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.AuditEntry;
@@ -35,7 +36,6 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,20 +46,19 @@ class AccountsTest extends SendApiCase {
   private static final String SESSION = "/v1/session";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static <T> T call(Function<AccountsBlockingStub, T> method) throws Exception {
-    return admin.accounts(TIMEOUT, method);
+  private static <Q, R> R call(MethodDescriptor<Q, R> method, Q request) throws Exception {
+    return admin.call(method, request, TIMEOUT);
   }
 
   private static AccountInfo add(AccountInfo.Builder account, Role... roles) throws Exception {
     return call(
-        accounts ->
-            accounts.setAccount(
-                SetAccountRequest.newBuilder()
-                    .setAccount(account.addAllRoles(List.of(roles)))
-                    .setPassword(PASSWORD)
-                    .setCreate(true)
-                    .setReason("test of accounts")
-                    .build()));
+        AccountsGrpc.getSetAccountMethod(),
+        SetAccountRequest.newBuilder()
+            .setAccount(account.addAllRoles(List.of(roles)))
+            .setPassword(PASSWORD)
+            .setCreate(true)
+            .setReason("test of accounts")
+            .build());
   }
 
   private static AccountInfo.Builder account(String name) {
@@ -68,19 +67,15 @@ class AccountsTest extends SendApiCase {
 
   private static AddKeyResponse addKey(String account, Role... roles) throws Exception {
     return call(
-        accounts ->
-            accounts.addKey(
-                AddKeyRequest.newBuilder()
-                    .setAccount(account)
-                    .addAllRoles(List.of(roles))
-                    .build()));
+        AccountsGrpc.getAddKeyMethod(),
+        AddKeyRequest.newBuilder().setAccount(account).addAllRoles(List.of(roles)).build());
   }
 
   private static void remove(String name) throws Exception {
     var _ =
         call(
-            accounts ->
-                accounts.removeAccount(RemoveAccountRequest.newBuilder().setName(name).build()));
+            AccountsGrpc.getRemoveAccountMethod(),
+            RemoveAccountRequest.newBuilder().setName(name).build());
   }
 
   private static String basic(String name, String password) {
@@ -221,12 +216,8 @@ class AccountsTest extends SendApiCase {
   private static void removeKey(String account, AddKeyResponse key) throws Exception {
     var _ =
         call(
-            accounts ->
-                accounts.removeKey(
-                    RemoveKeyRequest.newBuilder()
-                        .setAccount(account)
-                        .setId(key.getKey().getId())
-                        .build()));
+            AccountsGrpc.getRemoveKeyMethod(),
+            RemoveKeyRequest.newBuilder().setAccount(account).setId(key.getKey().getId()).build());
   }
 
   @Test
@@ -307,13 +298,13 @@ class AccountsTest extends SendApiCase {
         ImportAccountsRequest.newBuilder()
             .setUsersFile("# users\nknown:" + hash + "\nboss:" + hash + ":trustRouting,read\n")
             .build();
-    var imported = call(accounts -> accounts.importAccounts(request));
+    var imported = call(AccountsGrpc.getImportAccountsMethod(), request);
     assertThat(imported.getAdded()).isEqualTo(1);
     assertThat(imported.getExistingList()).containsExactly("known");
     AccountInfo boss =
         call(
-            accounts ->
-                accounts.getAccount(GetAccountRequest.newBuilder().setName("boss").build()));
+            AccountsGrpc.getGetAccountMethod(),
+            GetAccountRequest.newBuilder().setName("boss").build());
     assertThat(boss.getRolesList()).containsExactly(Role.SEND, Role.READ);
     assertThat(boss.getTrustRouting()).isTrue();
     assertThat(boss.getPassword()).isTrue();
@@ -321,8 +312,9 @@ class AccountsTest extends SendApiCase {
 
   private static String login(String account) throws Exception {
     String url =
-        call(accounts ->
-                accounts.createLogin(CreateLoginRequest.newBuilder().setAccount(account).build()))
+        call(
+                AccountsGrpc.getCreateLoginMethod(),
+                CreateLoginRequest.newBuilder().setAccount(account).build())
             .getUrl();
     assertThat(url).startsWith(base + "/#login=");
     return "{\"token\": \"" + url.substring(url.indexOf('=') + 1) + "\"}";
@@ -379,7 +371,7 @@ class AccountsTest extends SendApiCase {
   }
 
   private static void endSessions(EndSessionsRequest.Builder request) throws Exception {
-    var _ = call(accounts -> accounts.endSessions(request.build()));
+    var _ = call(AccountsGrpc.getEndSessionsMethod(), request.build());
   }
 
   @Test
@@ -484,8 +476,9 @@ class AccountsTest extends SendApiCase {
 
   private static List<AuditEntry> audit(String text) {
     try {
-      return call(accounts ->
-              accounts.listAuditEntries(ListAuditEntriesRequest.newBuilder().setText(text).build()))
+      return call(
+              AccountsGrpc.getListAuditEntriesMethod(),
+              ListAuditEntriesRequest.newBuilder().setText(text).build())
           .getEntriesList();
     } catch (Exception e) {
       throw new AssertionError(e);

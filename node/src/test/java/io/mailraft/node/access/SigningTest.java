@@ -165,10 +165,9 @@ class SigningTest {
 
   @Test
   void i12_forwarded_mail_is_not_signed_after_a_move_to_a_zone_without_srs() throws Exception {
-    String pause = "{'zone': 'returned', 'order': '%s', 'reason': 'test'}";
+    String pause = "{'target': {'zone': 'returned'}, 'reason': 'test'}";
     String suspensions = "/v1/admin/suspensions";
-    assertThat(node.http("auditor", suspensions, pause.formatted("ZONE_SUSPEND")).statusCode())
-        .isEqualTo(200);
+    assertThat(node.http("auditor", suspensions, pause).statusCode()).isEqualTo(200);
     try {
       Reply forwarded = node.send(OPEN, "", STRANGER, "moved@returned.example", BOSS);
       String move =
@@ -177,7 +176,7 @@ class SigningTest {
       assertThat(node.arrived(id(forwarded)).mailFrom()).isEqualTo(STRANGER);
       assertThat(node.signers(forwarded)).containsExactly(PROVIDER);
     } finally {
-      node.http("auditor", suspensions, pause.formatted("ZONE_RESUME"));
+      node.http("auditor", suspensions + "/resume", pause);
     }
   }
 

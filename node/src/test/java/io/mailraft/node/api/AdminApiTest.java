@@ -167,7 +167,7 @@ class AdminApiTest {
   void a_change_has_the_account_as_author() throws Exception {
     String body =
         """
-        {"order": "ZONE_SUSPEND", "kind": "domain", "zone": "example.net",
+        {"target": {"domain": "example.net"},
          "author": "somebody else", "reason": "100 %% + \\u00e4"}"""
             .replace("%%", "%");
     HttpResponse<String> answer =
@@ -182,14 +182,18 @@ class AdminApiTest {
   }
 
   @Test
-  void an_order_without_a_valid_value_gets_the_valid_ones() throws Exception {
-    for (String order : List.of("", "\"order\": \"suspend\", ")) {
-      String body =
-          "{" + order + "\"kind\": \"domain\", \"zone\": \"a.example\", \"reason\": \"x\"}";
-      HttpResponse<String> answer = call("operator", "POST", "/v1/admin/suspensions", body);
-      assertProblem(answer, 400, "InvalidArgument", "ZONE_SUSPEND");
-      assertThat(answer.body()).contains("ZONE_RESUME");
-    }
+  void a_request_without_a_valid_target_or_action_gets_the_valid_ones() throws Exception {
+    assertProblem(
+        call("operator", "POST", "/v1/admin/suspensions", "{\"reason\": \"x\"}"),
+        400,
+        "InvalidArgument",
+        "zone, domain, site, source and account");
+    String path = "/v1/admin/messages/" + "0".repeat(18) + "/operations";
+    assertProblem(
+        call("operator", "POST", path, "{\"action\": \"resume\", \"reason\": \"x\"}"),
+        400,
+        "InvalidArgument",
+        "hold, release, retry, move, bounce, cancel");
   }
 
   @Test
@@ -218,7 +222,7 @@ class AdminApiTest {
   void operators_read_the_audit_log_without_requests() throws Exception {
     String suspension =
         """
-        {"order": "ZONE_SUSPEND", "kind": "domain", "zone": "audited.example", "reason": "test"}""";
+        {"target": {"domain": "audited.example"}, "reason": "test"}""";
     assertThat(call("operator", "POST", "/v1/admin/suspensions", suspension).statusCode())
         .isEqualTo(200);
     String path = "/v1/admin/audit";
@@ -262,7 +266,7 @@ class AdminApiTest {
 
   @Test
   void the_http_listener_has_no_grpc() throws Exception {
-    assertThat(call("operator", "POST", "/mailraft.admin.v1.Admin/Status", "{}").statusCode())
+    assertThat(call("operator", "POST", "/mailraft.admin.v1.Cluster/Status", "{}").statusCode())
         .isEqualTo(404);
   }
 
@@ -273,7 +277,7 @@ class AdminApiTest {
   @Test
   void the_admin_port_has_a_health_service() {
     HealthGrpc.HealthBlockingStub health = stub(HealthGrpc.HealthBlockingStub.class);
-    for (String service : List.of("", "mailraft.admin.v1.Admin")) {
+    for (String service : List.of("", "mailraft.admin.v1.Cluster")) {
       assertThat(
               health.check(HealthCheckRequest.newBuilder().setService(service).build()).getStatus())
           .isEqualTo(ServingStatus.SERVING);
@@ -313,7 +317,8 @@ class AdminApiTest {
     requests.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
     requests.onCompleted();
     assertThat(services.get(20, TimeUnit.SECONDS))
-        .contains("mailraft.admin.v1.Admin", "mailraft.admin.v1.Webhooks", "grpc.health.v1.Health");
+        .contains(
+            "mailraft.admin.v1.Cluster", "mailraft.admin.v1.Webhooks", "grpc.health.v1.Health");
   }
 
   @Test

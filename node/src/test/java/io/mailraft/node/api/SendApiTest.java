@@ -2,8 +2,10 @@ package io.mailraft.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.api.admin.OrderZoneRequest;
-import io.mailraft.api.admin.ZoneOrder;
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.ResumeRequest;
+import io.mailraft.api.admin.SuspendRequest;
+import io.mailraft.api.admin.Target;
 import io.mailraft.node.rig.SendApiCase;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -102,7 +104,14 @@ class SendApiTest extends SendApiCase {
 
   @Test
   void a_suspended_account_is_refused_before_its_body_is_read() throws Exception {
-    order(ZoneOrder.ZONE_SUSPEND);
+    Target shop = Target.newBuilder().setAccount("shop").build();
+    SuspendRequest suspend =
+        SuspendRequest.newBuilder().setTarget(shop).setAuthor("ann").setReason("test").build();
+    assertThat(
+            admin
+                .call(ClusterGrpc.getSuspendMethod(), suspend, Duration.ofSeconds(30))
+                .getChanged())
+        .isTrue();
     for (String path : List.of(MESSAGES, BATCH, "/send")) {
       // Nobody has read the body, or the error would be about its syntax.
       HttpResponse<String> answer = post(path, "{", "X-Authenticated-User", "shop");
@@ -110,21 +119,13 @@ class SendApiTest extends SendApiCase {
       assertThat(answer.body()).contains("AccountSuspended");
       assertThat(answer.headers().firstValue("Retry-After")).isPresent();
     }
-    order(ZoneOrder.ZONE_RESUME);
+    ResumeRequest resume =
+        ResumeRequest.newBuilder().setTarget(shop).setAuthor("ann").setReason("test").build();
+    assertThat(
+            admin.call(ClusterGrpc.getResumeMethod(), resume, Duration.ofSeconds(30)).getChanged())
+        .isTrue();
     assertThat(post(MESSAGES, message("resumed", ""), "X-Authenticated-User", "shop").statusCode())
         .isEqualTo(202);
-  }
-
-  private static void order(ZoneOrder order) throws Exception {
-    OrderZoneRequest request =
-        OrderZoneRequest.newBuilder()
-            .setOrder(order)
-            .setKind("account")
-            .setZone("shop")
-            .setAuthor("ann")
-            .setReason("test")
-            .build();
-    assertThat(admin.orderZone(request, Duration.ofSeconds(30)).getChanged()).isTrue();
   }
 
   @Test
@@ -329,9 +330,19 @@ class SendApiTest extends SendApiCase {
     assertThat(tooLate.body()).contains("\"code\":\"Ended\"");
 
     String hurried = id(post(MESSAGES, message("hurried by the client", scheduled)));
-    assertThat(change("POST", hurried, "/retry", "").body()).contains("\"changed\":1");
+    assertThat(change("POST", hurried, "/retry", "").body()).contains("\"code\":\"Scheduled\"");
+    assertThat(change("PATCH", hurried, "", "{\"sendAt\": \"" + Instant.EPOCH + "\"}").body())
+        .contains("\"changed\":1");
     await("it at once", () -> arrived("Subject: hurried by the client").size() == 1);
     assertThat(arrived("Subject: cancelled by the client")).isEmpty();
+  }
+
+  @Test
+  void the_zonemta_api_sends_a_scheduled_delivery_now() throws Exception {
+    String later = ", \"sendAt\": \"" + Instant.now().plus(3, ChronoUnit.DAYS) + "\"";
+    String id = id(post(MESSAGES, message("hurried as in ZoneMTA", later)));
+    assertThat(send("PUT", "/message/" + id + "/001", "").body()).contains("\"success\":true");
+    await("it at once", () -> arrived("Subject: hurried as in ZoneMTA").size() == 1);
   }
 
   @Test

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.mailraft.api.admin.GetKeyRotationRequest;
-import io.mailraft.api.admin.KeysGrpc;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.RotateKeysRequest;
+import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
@@ -386,7 +386,7 @@ class IncomingReportsTest {
 
   private void setSecret(String name, String value) throws IOException {
     var _ =
-        adminStub(KeysGrpc.KeysBlockingStub.class)
+        adminStub(SecretsGrpc.SecretsBlockingStub.class)
             .setSecret(
                 SetSecretRequest.newBuilder()
                     .setName(name)

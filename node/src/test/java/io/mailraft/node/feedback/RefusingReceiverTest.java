@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.AdminTokenFiles;
 import io.mailraft.api.admin.AutomaticAction;
-import io.mailraft.api.admin.OrderZoneRequest;
-import io.mailraft.api.admin.OrderZoneResponse;
-import io.mailraft.api.admin.ZoneOrder;
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.ResumeRequest;
+import io.mailraft.api.admin.ResumeResponse;
+import io.mailraft.api.admin.StatusRequest;
+import io.mailraft.api.admin.Target;
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.AdminClient;
-import io.mailraft.api.client.UnreachableException;
+import io.mailraft.api.client.AdminException;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
@@ -226,10 +228,13 @@ class RefusingReceiverTest {
 
   private List<AutomaticAction> actions(String site) {
     try {
-      return admin.status(TIMEOUT).getActionsList().stream()
+      return admin
+          .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), TIMEOUT)
+          .getActionsList()
+          .stream()
           .filter(action -> action.getSite().startsWith(site + ":"))
           .toList();
-    } catch (UnreachableException e) {
+    } catch (AdminException e) {
       throw new IllegalStateException(e);
     }
   }
@@ -289,12 +294,11 @@ class RefusingReceiverTest {
     blocks.set(false);
     var _ = send("ada@blocking.example");
     Await.until(TIMEOUT, "both messages wait", () -> deferred("blocking") == 2);
-    OrderZoneResponse response =
-        admin.orderZone(
-            OrderZoneRequest.newBuilder()
-                .setOrder(ZoneOrder.ZONE_RESUME)
-                .setKind("source")
-                .setZone("127.0.0.1")
+    ResumeResponse response =
+        admin.call(
+            ClusterGrpc.getResumeMethod(),
+            ResumeRequest.newBuilder()
+                .setTarget(Target.newBuilder().setSource("127.0.0.1"))
                 .setAuthor("ann")
                 .setReason("they have removed the block")
                 .build(),
@@ -307,11 +311,14 @@ class RefusingReceiverTest {
 
   private long deferred(String zone) {
     try {
-      return admin.status(TIMEOUT).getZonesList().stream()
+      return admin
+          .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), TIMEOUT)
+          .getZonesList()
+          .stream()
           .filter(status -> status.getName().equals(zone))
           .mapToLong(ZoneStatus::getDeferred)
           .sum();
-    } catch (UnreachableException e) {
+    } catch (AdminException e) {
       throw new IllegalStateException(e);
     }
   }
@@ -325,12 +332,11 @@ class RefusingReceiverTest {
     assertThat(action.getNextZone()).isEqualTo("open");
     var _ = send("last@closed.example");
     Await.until(TIMEOUT, "all mail arrived", () -> arrived("closed.example") == 6);
-    OrderZoneResponse response =
-        admin.orderZone(
-            OrderZoneRequest.newBuilder()
-                .setOrder(ZoneOrder.ZONE_RESUME)
-                .setKind("site")
-                .setZone(action.getSite())
+    ResumeResponse response =
+        admin.call(
+            ClusterGrpc.getResumeMethod(),
+            ResumeRequest.newBuilder()
+                .setTarget(Target.newBuilder().setSite(action.getSite()))
                 .setAuthor("ann")
                 .setReason("they accept mail again")
                 .build(),

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.linecorp.armeria.common.HttpResponse;
 import io.grpc.BindableService;
-import io.mailraft.api.admin.AdminGrpc;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
@@ -56,7 +56,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class HttpAuthenticatorTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final BindableService NO_SERVICE = new AdminGrpc.AdminImplBase() {};
+  private static final BindableService NO_SERVICE = new ClusterGrpc.ClusterImplBase() {};
   private static final String FORWARDED = "X-Forwarded-For";
   private static final ListenerAuth REQUIRED = new ListenerAuth(true, true);
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.Server;
 import io.grpc.BindableService;
-import io.mailraft.api.admin.AdminGrpc;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.ListenerAuth;
@@ -49,7 +49,7 @@ class HttpGuardTest {
   private static final Pattern LENGTH = Pattern.compile("content-length: ([0-9]+)");
   private static final String CLIENT = "127.0.0.1";
   private static final String OTHER_CLIENT = "127.0.0.66";
-  private static final BindableService NO_SERVICE = new AdminGrpc.AdminImplBase() {};
+  private static final BindableService NO_SERVICE = new ClusterGrpc.ClusterImplBase() {};
 
   /** Request that an ambiguous one before it could smuggle past a proxy. */
   private static final String SMUGGLED_REQUEST = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";

@@ -14,7 +14,7 @@ import io.grpc.BindableService;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.admin.AdminGrpc;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.config.node.AdminConfig;
@@ -87,7 +87,7 @@ class HttpServersTest {
   private static final String SETTINGS = "000000040000000000";
   private static final String HEALTH_REQUEST = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n";
   private static final String PING = "0000080600000000000102030405060708";
-  private static final BindableService NO_SERVICE = new AdminGrpc.AdminImplBase() {};
+  private static final BindableService NO_SERVICE = new ClusterGrpc.ClusterImplBase() {};
 
   private static final AdminToken TOKEN = new AdminToken();
 
@@ -663,7 +663,7 @@ class HttpServersTest {
     try (HttpServers servers = open(LOOPBACK, List.of(), LOOPBACK)) {
       var endless =
           com.linecorp.armeria.common.HttpRequest.streaming(
-              HttpMethod.POST, "/mailraft.admin.v1.Admin/Status");
+              HttpMethod.POST, "/mailraft.admin.v1.Cluster/Status");
       WebClient client = WebClient.of("h2c://" + LOOPBACK + ":" + servers.adminPort());
       var answer = client.execute(endless).aggregate();
       // The timeout of the request also leads to 401, so compare with later requests.
@@ -772,7 +772,7 @@ class HttpServersTest {
     GrpcClientBuilder client =
         GrpcClients.builder(format + "+h2c://" + LOOPBACK + ":" + servers.adminPort() + "/");
     authorization.ifPresent(value -> client.addHeader("authorization", value));
-    AdminGrpc.AdminBlockingStub admin = client.build(AdminGrpc.AdminBlockingStub.class);
+    ClusterGrpc.ClusterBlockingStub admin = client.build(ClusterGrpc.ClusterBlockingStub.class);
     try {
       admin.status(StatusRequest.getDefaultInstance());
       return Status.Code.OK;
@@ -808,7 +808,7 @@ class HttpServersTest {
               "application/json",
               "application/grpc")) {
         String request =
-            "POST /mailraft.admin.v1.Admin/Status HTTP/1.1\nContent-Length: 0\nContent-Type: "
+            "POST /mailraft.admin.v1.Cluster/Status HTTP/1.1\nContent-Length: 0\nContent-Type: "
                 + type
                 + "\nHost: ";
         assertThat(rawStatus(servers.adminPort(), request + "rebound.example"))
@@ -839,7 +839,7 @@ class HttpServersTest {
           List.of(
               "/",
               "/nowhere",
-              "/mailraft.admin.v1.Admin/Status",
+              "/mailraft.admin.v1.Cluster/Status",
               "/grpc.health.v1.Health/Check",
               "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")) {
         assertThat(withoutToken.post(path, "").aggregate().join().status().code())
@@ -872,7 +872,7 @@ class HttpServersTest {
     CyclicBarrier statusCall = new CyclicBarrier(calls);
     CyclicBarrier adminCalls = new CyclicBarrier(calls);
     BindableService slow =
-        new AdminGrpc.AdminImplBase() {
+        new ClusterGrpc.ClusterImplBase() {
           @Override
           public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
             awaitBarrier(adminCalls);
@@ -891,14 +891,14 @@ class HttpServersTest {
           IntStream.range(0, calls)
               .mapToObj(_ -> executor.submit(() -> status(servers, "/readyz")))
               .toList();
-      List<Future<Status.Code>> orders =
+      List<Future<Status.Code>> statusCalls =
           IntStream.range(0, calls)
               .mapToObj(_ -> executor.submit(() -> statusCall(servers, "gproto")))
               .toList();
       for (Future<Integer> answer : ready) {
         assertThat(answer.get()).isEqualTo(200);
       }
-      for (Future<Status.Code> answer : orders) {
+      for (Future<Status.Code> answer : statusCalls) {
         assertThat(answer.get()).isEqualTo(Status.Code.OK);
       }
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.AdminTokenFiles;
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.RewrittenAddress;
 import io.mailraft.api.admin.RewrittenRecipient;
 import io.mailraft.api.admin.TestRewritingRequest;
@@ -134,7 +135,7 @@ final class RewritingExampleTest {
   }
 
   private TestRewritingResponse test(TestRewritingRequest.Builder request) throws Exception {
-    return admin.testRewriting(request.build(), TIMEOUT);
+    return admin.call(DiagnosticsGrpc.getTestRewritingMethod(), request.build(), TIMEOUT);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.AdminTokenFiles;
+import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.config.ConfigLoader;
@@ -100,7 +101,7 @@ public final class CheckedNode implements AutoCloseable {
     try (AdminClient admin =
         AdminClient.of(
             "127.0.0.1", ports.get(5), Optional.of(AdminTokenFiles.inDataDirectory(data)))) {
-      admin.keys(TIMEOUT, stub -> stub.setSecret(request));
+      admin.call(SecretsGrpc.getSetSecretMethod(), request, TIMEOUT);
     }
   }
 

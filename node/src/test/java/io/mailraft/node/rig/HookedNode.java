@@ -3,8 +3,11 @@ package io.mailraft.node.rig;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.AdminTokenFiles;
 import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.client.AdminClient;
@@ -99,7 +102,8 @@ public final class HookedNode implements AutoCloseable {
   /** Replaces the hooks. */
   public void apply(String hooks) throws Exception {
     var _ =
-        admin.applyDocument(
+        admin.call(
+            DocumentsGrpc.getApplyDocumentMethod(),
             ApplyDocumentRequest.newBuilder()
                 .setYaml(document(hooks))
                 .setAuthor("test")
@@ -111,14 +115,13 @@ public final class HookedNode implements AutoCloseable {
   /** Stores a secret. */
   public void secret(String name, String value) throws Exception {
     var _ =
-        admin.keys(
-            TIMEOUT,
-            stub ->
-                stub.setSecret(
-                    SetSecretRequest.newBuilder()
-                        .setName(name)
-                        .setValue(ByteString.copyFromUtf8(value))
-                        .build()));
+        admin.call(
+            SecretsGrpc.getSetSecretMethod(),
+            SetSecretRequest.newBuilder()
+                .setName(name)
+                .setValue(ByteString.copyFromUtf8(value))
+                .build(),
+            TIMEOUT);
   }
 
   /** Adds an account. */
@@ -128,7 +131,7 @@ public final class HookedNode implements AutoCloseable {
             .setAccount(AccountInfo.newBuilder().setName(name).addRoles(role))
             .setPassword(password)
             .build();
-    var _ = admin.accounts(TIMEOUT, stub -> stub.setAccount(request));
+    var _ = admin.call(AccountsGrpc.getSetAccountMethod(), request, TIMEOUT);
   }
 
   /** Connects to a listener: 0 or 1. */

@@ -7,9 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.AdminTokenFiles;
 import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddDkimKeyRequest;
 import io.mailraft.api.admin.DkimKeyInfo;
+import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.client.AdminClient;
@@ -141,7 +144,7 @@ public final class SigningNode implements AutoCloseable {
             .setName(name)
             .setValue(ByteString.copyFromUtf8(value))
             .build();
-    var _ = admin.keys(TIMEOUT, keys -> keys.setSecret(request));
+    var _ = admin.call(SecretsGrpc.getSetSecretMethod(), request, TIMEOUT);
   }
 
   /** Imports a key with the selector s1 for each domain. */
@@ -160,7 +163,7 @@ public final class SigningNode implements AutoCloseable {
               .setSelector("s1")
               .setPrivateKey(pem)
               .build();
-      DkimKeyInfo key = admin.keys(TIMEOUT, keys -> keys.addDkimKey(request));
+      DkimKeyInfo key = admin.call(DkimKeysGrpc.getAddDkimKeyMethod(), request, TIMEOUT);
       records.put("s1._domainkey." + domain, key.getRecordText());
     }
   }
@@ -175,7 +178,7 @@ public final class SigningNode implements AutoCloseable {
   public AccountInfo set(AccountInfo.Builder account) throws Exception {
     SetAccountRequest request =
         SetAccountRequest.newBuilder().setAccount(account).setPassword(PASSWORD).build();
-    return admin.accounts(TIMEOUT, accounts -> accounts.setAccount(request));
+    return admin.call(AccountsGrpc.getSetAccountMethod(), request, TIMEOUT);
   }
 
   private static String base64(String text) {

@@ -1,8 +1,7 @@
 package io.mailraft.ops.account;
 
-import com.google.protobuf.MessageOrBuilder;
 import io.mailraft.api.admin.AccountInfo;
-import io.mailraft.api.admin.AccountsGrpc.AccountsBlockingStub;
+import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.CreateLoginRequest;
@@ -19,20 +18,17 @@ import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.RemoveKeyRequest;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.account.AccountOptions.AccountRole;
 import io.mailraft.ops.account.AccountOptions.Expiry;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
-import io.mailraft.ops.command.ServerOptions;
 import io.mailraft.ops.command.Terminal;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,16 +36,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Manages the accounts of the cluster. */
 @Command(
@@ -61,29 +53,11 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 1 if the account or key is unknown or exists already; 2 if the input is"
           + " invalid; 3 if the node cannot be reached."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AccountCommand.KeyCommand.class)
-public final class AccountCommand {
-  @Spec private CommandSpec spec = CommandSpec.create();
+public final class AccountCommand extends AdminCommand {
 
   private AccountCommand() {}
-
-  private static <T extends MessageOrBuilder> T call(
-      ServerOptions options, Function<AccountsBlockingStub, T> method) throws AdminException {
-    try (AdminClient client = options.client()) {
-      return client.accounts(options.timeout(), method);
-    }
-  }
-
-  private static boolean printsJson(
-      ServerOptions options, MessageOrBuilder response, PrintWriter out) {
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    }
-    return options.json();
-  }
 
   @Command(
       name = "add",
@@ -91,9 +65,7 @@ public final class AccountCommand {
         "Creates an account. Prompts for its password, or reads the first line of standard input.",
         "Examples: mailraft account add --generate --domain shop.example shop",
         "          mailraft account add --role operate ann"
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int add(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -104,10 +76,8 @@ public final class AccountCommand {
                   "Create an API key instead of a password, and print it once, as SMTP and HTTP"
                       + " clients send it, with commands to try it.")
           boolean generate,
-      @Mixin ReasonOption reason,
-      @Mixin ServerOptions options)
+      @Mixin ReasonOption reason)
       throws AdminException {
-    PrintWriter out = spec.commandLine().getOut();
     SetAccountRequest request =
         SetAccountRequest.newBuilder()
             .setAccount(account.apply(AccountInfo.newBuilder().setName(name).build()))
@@ -115,30 +85,25 @@ public final class AccountCommand {
             .setCreate(true)
             .setReason(reason.text())
             .build();
-    AccountInfo added = call(options, accounts -> accounts.setAccount(request));
+    AccountInfo added = rpc(AccountsGrpc.getSetAccountMethod(), request);
     if (generate) {
       AddKeyResponse key =
-          call(
-              options,
-              accounts ->
-                  accounts.addKey(
-                      AddKeyRequest.newBuilder().setAccount(name).setName("first key").build()));
-      if (!printsJson(options, key, out)) {
-        out.println(key.getUsage().stripTrailing());
-      }
+          rpc(
+              AccountsGrpc.getAddKeyMethod(),
+              AddKeyRequest.newBuilder().setAccount(name).setName("first key").build());
+      output(key, out -> out.println(key.getUsage().stripTrailing()));
     } else {
-      var _ = printsJson(options, added, out);
+      output(added, _ -> {});
     }
-    spec.commandLine().getErr().println(ConsoleText.printable("added " + name));
+    err().println(ConsoleText.printable("added " + name));
     explainLostAccess(added);
-    explainFirst(options);
+    explainFirst();
     return 0;
   }
 
   private void explainLostAccess(AccountInfo account) {
     if (account.getLosingAccessCount() > 0) {
-      spec.commandLine()
-          .getErr()
+      err()
           .println(
               ConsoleText.printable(
                   "These accounts lose access to the new domains of %s, or to their DKIM keys: %s. To keep it, they need --domain or --any-domain."
@@ -147,12 +112,11 @@ public final class AccountCommand {
     }
   }
 
-  private void explainFirst(ServerOptions options) throws AdminException {
-    if (call(options, accounts -> accounts.listAccounts(ListAccountsRequest.getDefaultInstance()))
+  private void explainFirst() throws AdminException {
+    if (rpc(AccountsGrpc.getListAccountsMethod(), ListAccountsRequest.getDefaultInstance())
             .getAccountsCount()
         == 1) {
-      spec.commandLine()
-          .getErr()
+      err()
           .println(
               "This is the first account of the cluster. Listeners that do not require accounts"
                   + " still accept clients without one.");
@@ -164,7 +128,7 @@ public final class AccountCommand {
     if (terminal.isPresent()) {
       String first = prompt(terminal.get(), "Password: ");
       if (!first.equals(prompt(terminal.get(), "Repeat password: "))) {
-        throw new ParameterException(spec.commandLine(), "the passwords do not match");
+        throw invalid("the passwords do not match");
       }
       return nonEmpty(first);
     }
@@ -173,14 +137,13 @@ public final class AccountCommand {
           new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       return nonEmpty(Optional.ofNullable(input.readLine()).orElse(""));
     } catch (IOException e) {
-      throw new ParameterException(spec.commandLine(), "cannot read standard input: " + e, e);
+      throw invalid("cannot read standard input: " + e, e);
     }
   }
 
   private String nonEmpty(String password) {
     if (password.isEmpty()) {
-      throw new ParameterException(
-          spec.commandLine(),
+      throw invalid(
           "the password is empty; write it to standard input, or use --generate for an API key");
     }
     return password;
@@ -194,9 +157,7 @@ public final class AccountCommand {
       name = "set",
       description =
           "Changes an account. Options that are not given stay as they are. Its open SMTP sessions"
-              + " end at their next message.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+              + " end at their next message.")
   int set(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -206,70 +167,64 @@ public final class AccountCommand {
               description =
                   "Set a new password: prompts for it, or reads the first line of standard input.")
           boolean newPassword,
-      @Mixin ReasonOption reason,
-      @Mixin ServerOptions options)
+      @Mixin ReasonOption reason)
       throws AdminException {
     AccountInfo before =
-        call(
-            options,
-            accounts -> accounts.getAccount(GetAccountRequest.newBuilder().setName(name).build()));
+        rpc(
+            AccountsGrpc.getGetAccountMethod(),
+            GetAccountRequest.newBuilder().setName(name).build());
     SetAccountRequest request =
         SetAccountRequest.newBuilder()
             .setAccount(account.apply(before))
             .setPassword(newPassword ? password() : "")
             .setReason(reason.text())
             .build();
-    AccountInfo changed = call(options, accounts -> accounts.setAccount(request));
-    int status = print(options, changed);
+    AccountInfo changed = rpc(AccountsGrpc.getSetAccountMethod(), request);
+    int status = print(changed);
     explainLostAccess(changed);
     return status;
   }
 
-  @Command(
-      name = "show",
-      description = "Shows an account with its API keys.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+  @Command(name = "show", description = "Shows an account with its API keys.")
   int show(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
-          String name,
-      @Mixin ServerOptions options)
+          String name)
       throws AdminException {
     GetAccountRequest request = GetAccountRequest.newBuilder().setName(name).build();
-    return print(options, call(options, accounts -> accounts.getAccount(request)));
+    return print(rpc(AccountsGrpc.getGetAccountMethod(), request));
   }
 
-  private int print(ServerOptions options, AccountInfo account) {
-    PrintWriter out = spec.commandLine().getOut();
-    if (printsJson(options, account, out)) {
-      return 0;
-    }
-    ConsoleText.Table table = new ConsoleText.Table("ACCOUNT", account.getName());
-    table.row("roles", roles(account.getRolesList()));
-    table.row("password", account.getPassword() ? "yes" : "no");
-    table.row("trust routing", account.getTrustRouting() ? "yes" : "no");
-    table.row("sender domains", domains(account));
-    table.row("zones", list(account.getZonesList()));
-    table.row("networks", list(account.getNetworksList()));
-    table.row("expires", time(account.getUntilMillis(), "never"));
-    table.row("created", time(account.getCreatedMillis(), ""));
-    table.row("last login", time(account.getLastUsedMillis(), "none"));
-    table.print(out);
-    if (account.getKeysCount() > 0) {
-      out.println();
-      ConsoleText.Table keys =
-          new ConsoleText.Table("KEY", "NAME", "ROLES", "CREATED", "EXPIRES", "LAST LOGIN");
-      for (KeyInfo key : account.getKeysList()) {
-        keys.row(
-            key.getId(),
-            key.getName(),
-            key.getRolesCount() == 0 ? "all" : roles(key.getRolesList()),
-            time(key.getCreatedMillis(), ""),
-            time(key.getUntilMillis(), "never"),
-            time(key.getLastUsedMillis(), "none"));
-      }
-      keys.print(out);
-    }
+  private int print(AccountInfo account) {
+    output(
+        account,
+        out -> {
+          ConsoleText.Table table = new ConsoleText.Table("ACCOUNT", account.getName());
+          table.row("roles", roles(account.getRolesList()));
+          table.row("password", account.getPassword() ? "yes" : "no");
+          table.row("trust routing", account.getTrustRouting() ? "yes" : "no");
+          table.row("sender domains", domains(account));
+          table.row("zones", list(account.getZonesList()));
+          table.row("networks", list(account.getNetworksList()));
+          table.row("expires", time(account.getUntilMillis(), "never"));
+          table.row("created", time(account.getCreatedMillis(), ""));
+          table.row("last login", time(account.getLastUsedMillis(), "none"));
+          table.print(out);
+          if (account.getKeysCount() > 0) {
+            out.println();
+            ConsoleText.Table keys =
+                new ConsoleText.Table("KEY", "NAME", "ROLES", "CREATED", "EXPIRES", "LAST LOGIN");
+            for (KeyInfo key : account.getKeysList()) {
+              keys.row(
+                  key.getId(),
+                  key.getName(),
+                  key.getRolesCount() == 0 ? "all" : roles(key.getRolesList()),
+                  time(key.getCreatedMillis(), ""),
+                  time(key.getUntilMillis(), "never"),
+                  time(key.getLastUsedMillis(), "none"));
+            }
+            keys.print(out);
+          }
+        });
     return 0;
   }
 
@@ -295,75 +250,67 @@ public final class AccountCommand {
     return millis == 0 ? none : ConsoleText.time(millis);
   }
 
-  @Command(
-      name = "list",
-      description = "Lists the accounts of the cluster.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int list(@Mixin ServerOptions options) throws AdminException {
+  @Command(name = "list", description = "Lists the accounts of the cluster.")
+  int list() throws AdminException {
     ListAccountsResponse.Builder all = ListAccountsResponse.newBuilder();
     boolean more = true;
     while (more) {
       String after =
           all.getAccountsCount() == 0 ? "" : all.getAccounts(all.getAccountsCount() - 1).getName();
       ListAccountsResponse page =
-          call(
-              options,
-              accounts ->
-                  accounts.listAccounts(ListAccountsRequest.newBuilder().setAfter(after).build()));
+          rpc(
+              AccountsGrpc.getListAccountsMethod(),
+              ListAccountsRequest.newBuilder().setAfter(after).build());
       all.addAllAccounts(page.getAccountsList());
       more = page.getMore();
     }
-    PrintWriter out = spec.commandLine().getOut();
-    if (printsJson(options, all, out)) {
-      return 0;
-    }
-    if (all.getAccountsCount() == 0) {
-      out.println("The cluster has no accounts.");
-      return 0;
-    }
-    ConsoleText.Table table =
-        new ConsoleText.Table(
-            "NAME",
-            "ROLES",
-            "SENDER DOMAINS",
-            "ZONES",
-            "NETWORKS",
-            "PASSWORD",
-            "KEYS",
-            "EXPIRES",
-            "LAST LOGIN");
-    for (AccountInfo account : all.getAccountsList()) {
-      table.row(
-          account.getName(),
-          roles(account.getRolesList()),
-          domains(account),
-          list(account.getZonesList()),
-          list(account.getNetworksList()),
-          account.getPassword() ? "yes" : "no",
-          account.getKeysCount(),
-          time(account.getUntilMillis(), "never"),
-          time(account.getLastUsedMillis(), "none"));
-    }
-    table.print(out);
+    output(
+        all,
+        out -> {
+          if (all.getAccountsCount() == 0) {
+            out.println("The cluster has no accounts.");
+            return;
+          }
+          ConsoleText.Table table =
+              new ConsoleText.Table(
+                  "NAME",
+                  "ROLES",
+                  "SENDER DOMAINS",
+                  "ZONES",
+                  "NETWORKS",
+                  "PASSWORD",
+                  "KEYS",
+                  "EXPIRES",
+                  "LAST LOGIN");
+          for (AccountInfo account : all.getAccountsList()) {
+            table.row(
+                account.getName(),
+                roles(account.getRolesList()),
+                domains(account),
+                list(account.getZonesList()),
+                list(account.getNetworksList()),
+                account.getPassword() ? "yes" : "no",
+                account.getKeysCount(),
+                time(account.getUntilMillis(), "never"),
+                time(account.getLastUsedMillis(), "none"));
+          }
+          table.print(out);
+        });
     return 0;
   }
 
   @Command(
       name = "remove",
-      description = "Removes an account with its API keys, and ends its sessions. Its mail stays.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      description = "Removes an account with its API keys, and ends its sessions. Its mail stays.")
   int remove(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
-      @Mixin ReasonOption reason,
-      @Mixin ServerOptions options)
+      @Mixin ReasonOption reason)
       throws AdminException {
     RemoveAccountRequest request =
         RemoveAccountRequest.newBuilder().setName(name).setReason(reason.text()).build();
-    var _ = call(options, accounts -> accounts.removeAccount(request));
-    spec.commandLine().getErr().println(ConsoleText.printable("removed " + name));
+    var _ = rpc(AccountsGrpc.getRemoveAccountMethod(), request);
+    err().println(ConsoleText.printable("removed " + name));
     return 0;
   }
 
@@ -371,35 +318,32 @@ public final class AccountCommand {
       name = "import",
       description =
           "Adds the accounts of a users file to the cluster. Accounts that exist there are not"
-              + " changed.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+              + " changed.")
   int importFile(
-      @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file,
-      @Mixin ServerOptions options)
+      @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file)
       throws AdminException {
     ImportAccountsResponse imported;
     try {
       ImportAccountsRequest request =
           ImportAccountsRequest.newBuilder().setUsersFile(Files.readString(file)).build();
-      imported = call(options, accounts -> accounts.importAccounts(request));
+      imported = rpc(AccountsGrpc.getImportAccountsMethod(), request);
     } catch (IOException e) {
-      throw new ParameterException(spec.commandLine(), "cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + e, e);
     }
-    PrintWriter out = spec.commandLine().getOut();
-    if (printsJson(options, imported, out)) {
-      return 0;
-    }
-    out.println("Accounts added: " + imported.getAdded());
-    if (imported.getExistingCount() > 0) {
-      out.println(
-          ConsoleText.printable(
-              "Not changed, because they exist in the cluster: "
-                  + String.join(", ", imported.getExistingList())));
-    }
-    out.println(
-        "Remove access.usersFile from the settings of all nodes now. Until then, an account that you"
-            + " remove from the cluster still exists in the file.");
+    output(
+        imported,
+        out -> {
+          out.println("Accounts added: " + imported.getAdded());
+          if (imported.getExistingCount() > 0) {
+            out.println(
+                ConsoleText.printable(
+                    "Not changed, because they exist in the cluster: "
+                        + String.join(", ", imported.getExistingList())));
+          }
+          out.println(
+              "Remove access.usersFile from the settings of all nodes now. Until then, an account that you"
+                  + " remove from the cluster still exists in the file.");
+        });
     return 0;
   }
 
@@ -408,24 +352,19 @@ public final class AccountCommand {
       description = {
         "Prints a link that opens the web console once, within ten minutes.",
         "Without NAME, the session is yours, with the role admin."
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int login(
       @Parameters(
               index = "0",
               paramLabel = "NAME",
               arity = "0..1",
               description = "Account of the session.")
-          Optional<String> name,
-      @Mixin ServerOptions options)
+          Optional<String> name)
       throws AdminException {
     CreateLoginRequest request =
         CreateLoginRequest.newBuilder().setAccount(name.orElse("")).build();
-    CreateLoginResponse login = call(options, accounts -> accounts.createLogin(request));
-    if (!printsJson(options, login, spec.commandLine().getOut())) {
-      spec.commandLine().getOut().println(login.getUrl());
-    }
+    CreateLoginResponse login = rpc(AccountsGrpc.getCreateLoginMethod(), request);
+    output(login, out -> out.println(login.getUrl()));
     return 0;
   }
 
@@ -434,9 +373,7 @@ public final class AccountCommand {
       description = {
         "Ends sessions of the web console on all nodes, and deletes their unused links.",
         "Without NAME, it ends all sessions from \"mailraft account login\" without a name."
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int logout(
       @Parameters(
               index = "0",
@@ -446,8 +383,7 @@ public final class AccountCommand {
           Optional<String> name,
       @Option(names = "--all", description = "End all sessions, with and without an account.")
           boolean all,
-      @Mixin ReasonOption reason,
-      @Mixin ServerOptions options)
+      @Mixin ReasonOption reason)
       throws AdminException {
     EndSessionsRequest request =
         EndSessionsRequest.newBuilder()
@@ -455,12 +391,13 @@ public final class AccountCommand {
             .setAll(all)
             .setReason(reason.text())
             .build();
-    EndSessionsResponse ended = call(options, accounts -> accounts.endSessions(request));
-    PrintWriter out = spec.commandLine().getOut();
-    if (!printsJson(options, ended, out)) {
-      out.println("Sessions ended: " + ended.getSessions());
-      out.println("Unused links deleted: " + ended.getLogins());
-    }
+    EndSessionsResponse ended = rpc(AccountsGrpc.getEndSessionsMethod(), request);
+    output(
+        ended,
+        out -> {
+          out.println("Sessions ended: " + ended.getSessions());
+          out.println("Unused links deleted: " + ended.getLogins());
+        });
     return 0;
   }
 
@@ -468,19 +405,14 @@ public final class AccountCommand {
   @Command(
       name = "key",
       description = "Adds and removes API keys. \"mailraft account show NAME\" lists them.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class,
       synopsisSubcommandLabel = "COMMAND")
-  static final class KeyCommand {
-    @Spec private CommandSpec spec = CommandSpec.create();
+  static final class KeyCommand extends AdminCommand {
 
     private KeyCommand() {}
 
     @Command(
         name = "add",
-        description = "Creates an API key and prints it once. It cannot be shown again.",
-        mixinStandardHelpOptions = true,
-        versionProvider = VersionProvider.class)
+        description = "Creates an API key and prints it once. It cannot be shown again.")
     int add(
         @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
             String account,
@@ -497,8 +429,7 @@ public final class AccountCommand {
                 paramLabel = "TIME",
                 converter = AccountOptions.ExpiryConverter.class,
                 description = "Time after which the key expires, like 90d (default: never).")
-            Optional<Expiry> expiry,
-        @Mixin ServerOptions options)
+            Optional<Expiry> expiry)
         throws AdminException {
       AddKeyRequest request =
           AddKeyRequest.newBuilder()
@@ -510,26 +441,18 @@ public final class AccountCommand {
                       .toList())
               .setUntilMillis(expiry.map(Expiry::untilMillis).orElse(0L))
               .build();
-      AddKeyResponse key = call(options, accounts -> accounts.addKey(request));
-      PrintWriter out = spec.commandLine().getOut();
-      if (!printsJson(options, key, out)) {
-        out.println(key.getUsage().stripTrailing());
-      }
+      AddKeyResponse key = rpc(AccountsGrpc.getAddKeyMethod(), request);
+      output(key, out -> out.println(key.getUsage().stripTrailing()));
       return 0;
     }
 
-    @Command(
-        name = "remove",
-        description = "Removes an API key, and ends its sessions.",
-        mixinStandardHelpOptions = true,
-        versionProvider = VersionProvider.class)
+    @Command(name = "remove", description = "Removes an API key, and ends its sessions.")
     int remove(
         @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
             String account,
         @Parameters(index = "1", paramLabel = "KEY", description = "Id of the key, like mr_...")
             String id,
-        @Mixin ReasonOption reason,
-        @Mixin ServerOptions options)
+        @Mixin ReasonOption reason)
         throws AdminException {
       RemoveKeyRequest request =
           RemoveKeyRequest.newBuilder()
@@ -537,8 +460,8 @@ public final class AccountCommand {
               .setId(id)
               .setReason(reason.text())
               .build();
-      var _ = call(options, accounts -> accounts.removeKey(request));
-      spec.commandLine().getErr().println(ConsoleText.printable("removed " + id));
+      var _ = rpc(AccountsGrpc.getRemoveKeyMethod(), request);
+      err().println(ConsoleText.printable("removed " + id));
       return 0;
     }
   }

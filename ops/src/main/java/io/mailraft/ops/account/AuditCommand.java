@@ -1,21 +1,17 @@
 package io.mailraft.ops.account;
 
+import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AuditEntry;
 import io.mailraft.api.admin.ListAuditEntriesRequest;
 import io.mailraft.api.admin.ListAuditEntriesResponse;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Shows the audit log. */
 @Command(
@@ -24,11 +20,8 @@ import picocli.CommandLine.Spec;
       "Shows who changed the cluster, when, from where and why; newest changes first.",
       "Exit status: 0; 1 if there are no such changes; 2 if the input is invalid; 3 if the node"
           + " cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class AuditCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
+    })
+public final class AuditCommand extends AdminCommand implements Callable<Integer> {
 
   @Parameters(
       arity = "0..1",
@@ -52,8 +45,6 @@ public final class AuditCommand implements Callable<Integer> {
       description = "Continue after this entry; --output json shows the ids.")
   private String before = "";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-
   private AuditCommand() {}
 
   @Override
@@ -65,18 +56,16 @@ public final class AuditCommand implements Callable<Integer> {
             .setLimit(Math.clamp(limit, 1, 1000))
             .setBefore(before)
             .build();
-    ListAuditEntriesResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.accounts(options.timeout(), accounts -> accounts.listAuditEntries(request));
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else if (response.getEntriesCount() == 0) {
-      out.println("There are no such changes.");
-    } else {
-      print(response, out);
-    }
+    ListAuditEntriesResponse response = rpc(AccountsGrpc.getListAuditEntriesMethod(), request);
+    output(
+        response,
+        out -> {
+          if (response.getEntriesCount() == 0) {
+            out.println("There are no such changes.");
+          } else {
+            print(response, out);
+          }
+        });
     return response.getEntriesCount() == 0 ? ExitStatus.FAILED : 0;
   }
 

@@ -2,33 +2,27 @@ package io.mailraft.ops.account;
 
 import io.mailraft.api.admin.AddDkimKeyRequest;
 import io.mailraft.api.admin.DkimKeyInfo;
-import io.mailraft.api.admin.KeysGrpc.KeysBlockingStub;
+import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.ListDkimKeysRequest;
 import io.mailraft.api.admin.ListDkimKeysResponse;
 import io.mailraft.api.admin.RemoveDkimKeyRequest;
 import io.mailraft.api.admin.RotateDkimKeysRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Manages the DKIM keys of the cluster's domains. */
 @Command(
@@ -38,16 +32,12 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 1 if the key is unknown, if the selector is in use, or if the nodes have"
           + " different secrets keys; 2 if the input is invalid; 3 if the node cannot be reached."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
-public final class DkimCommand {
+public final class DkimCommand extends AdminCommand {
   private static final int FILE_BYTES_MAX = 64 << 10;
 
   /** Maximum length of one string of a TXT record (RFC 1035 3.3). */
   private static final int STRING_BYTES_MAX = 255;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   private DkimCommand() {}
 
@@ -60,9 +50,7 @@ public final class DkimCommand {
   @Command(
       name = "generate",
       description =
-          "Generates a key and prints its DNS record. The key signs as soon as the record is visible.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+          "Generates a key and prints its DNS record. The key signs as soon as the record is visible.")
   int generate(
       @Mixin Domain domain,
       @Option(
@@ -78,8 +66,7 @@ public final class DkimCommand {
               description =
                   "rsa (2048 bits) or ed25519 (default: ${DEFAULT-VALUE}). Some receivers support"
                       + " only rsa, so use ed25519 in addition.")
-          String algorithm,
-      @Mixin ServerOptions options)
+          String algorithm)
       throws AdminException {
     AddDkimKeyRequest request =
         AddDkimKeyRequest.newBuilder()
@@ -87,18 +74,13 @@ public final class DkimCommand {
             .setSelector(selector)
             .setAlgorithm(algorithm)
             .build();
-    return call(
-        options,
-        keys -> ListDkimKeysResponse.newBuilder().addKeys(keys.addDkimKey(request)).build(),
-        this::printNew);
+    return print(rpc(DkimKeysGrpc.getAddDkimKeyMethod(), request), this::printNew);
   }
 
   @Command(
       name = "import",
       description =
-          "Imports a private key whose record is published already. The key signs at once.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+          "Imports a private key whose record is published already. The key signs at once.")
   int importKey(
       @Mixin Domain domain,
       @Parameters(index = "1", paramLabel = "SELECTOR", description = "Selector of the record.")
@@ -107,11 +89,10 @@ public final class DkimCommand {
               index = "2",
               paramLabel = "FILE",
               description = "Private key in PEM format (PKCS#8 or PKCS#1); - reads standard input.")
-          String file,
-      @Mixin ServerOptions options)
+          String file)
       throws AdminException {
     if (selector.isEmpty()) {
-      throw new ParameterException(spec.commandLine(), "the selector is empty");
+      throw invalid("the selector is empty");
     }
     AddDkimKeyRequest request =
         AddDkimKeyRequest.newBuilder()
@@ -119,11 +100,10 @@ public final class DkimCommand {
             .setSelector(selector)
             .setPrivateKey(read(file))
             .build();
-    return call(
-        options,
-        keys -> ListDkimKeysResponse.newBuilder().addKeys(keys.addDkimKey(request)).build(),
+    return print(
+        rpc(DkimKeysGrpc.getAddDkimKeyMethod(), request),
         keys -> {
-          spec.commandLine().getOut().println("The key signs now. Its DNS record must be:\n");
+          out().println("The key signs now. Its DNS record must be:\n");
           printRecords(keys);
         });
   }
@@ -132,11 +112,11 @@ public final class DkimCommand {
     try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
       String text = new String(in.readNBytes(FILE_BYTES_MAX), StandardCharsets.ISO_8859_1);
       if (text.isBlank()) {
-        throw new ParameterException(spec.commandLine(), file + " is empty");
+        throw invalid(file + " is empty");
       }
       return text;
     } catch (IOException e) {
-      throw new ParameterException(spec.commandLine(), "cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + e, e);
     }
   }
 
@@ -146,20 +126,16 @@ public final class DkimCommand {
         "Generates a successor for each signing key of a domain, and prints the DNS records.",
         "The old keys sign until the new records are visible. Keep the old records for a week"
             + " after that, because receivers check delayed mail later."
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int rotate(@Mixin Domain domain, @Mixin ServerOptions options) throws AdminException {
+      })
+  int rotate(@Mixin Domain domain) throws AdminException {
     RotateDkimKeysRequest request =
         RotateDkimKeysRequest.newBuilder().setDomain(domain.name).build();
-    return call(options, keys -> keys.rotateDkimKeys(request), this::printNew);
+    return print(rpc(DkimKeysGrpc.getRotateDkimKeysMethod(), request), this::printNew);
   }
 
   @Command(
       name = "list",
-      description = "Lists keys with their state and the result of the last check of their record.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      description = "Lists keys with their state and the result of the last check of their record.")
   int list(
       @Parameters(
               index = "0",
@@ -167,18 +143,18 @@ public final class DkimCommand {
               paramLabel = "DOMAIN",
               defaultValue = "",
               description = "Domain (default: all domains).")
-          String domain,
-      @Mixin ServerOptions options)
+          String domain)
       throws AdminException {
-    return call(options, keys -> all(keys, domain), this::printTable);
+    return print(all(domain), this::printTable);
   }
 
-  private static ListDkimKeysResponse all(KeysBlockingStub keys, String domain) {
+  private ListDkimKeysResponse all(String domain) throws AdminException {
     ListDkimKeysResponse.Builder all = ListDkimKeysResponse.newBuilder();
     String after = "";
     do {
       ListDkimKeysResponse page =
-          keys.listDkimKeys(
+          rpc(
+              DkimKeysGrpc.getListDkimKeysMethod(),
               ListDkimKeysRequest.newBuilder().setDomain(domain).setAfter(after).build());
       all.addAllKeys(page.getKeysList());
       after = page.getNext();
@@ -187,7 +163,7 @@ public final class DkimCommand {
   }
 
   private void printTable(List<DkimKeyInfo> keys) {
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     if (keys.isEmpty()) {
       out.println("There are no DKIM keys. Mail leaves unsigned.");
       return;
@@ -208,18 +184,13 @@ public final class DkimCommand {
 
   @Command(
       name = "dns",
-      description = "Prints the DNS records of a domain's keys in the format of zone files.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int dns(@Mixin Domain domain, @Mixin ServerOptions options) throws AdminException {
-    return call(
-        options,
-        keys -> all(keys, domain.name),
+      description = "Prints the DNS records of a domain's keys in the format of zone files.")
+  int dns(@Mixin Domain domain) throws AdminException {
+    return print(
+        all(domain.name),
         keys -> {
           if (keys.isEmpty()) {
-            spec.commandLine()
-                .getOut()
-                .println("; " + ConsoleText.printable(domain.name) + " has no DKIM keys");
+            out().println("; " + ConsoleText.printable(domain.name) + " has no DKIM keys");
           }
           printRecords(keys);
         });
@@ -228,15 +199,12 @@ public final class DkimCommand {
   @Command(
       name = "remove",
       description =
-          "Deletes a key. Keep its DNS record for a week, because receivers check delayed mail later.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+          "Deletes a key. Keep its DNS record for a week, because receivers check delayed mail later.")
   int remove(
       @Mixin Domain domain,
       @Parameters(index = "1", paramLabel = "SELECTOR", description = "Selector of the key.")
           String selector,
-      @Mixin ReasonOption reason,
-      @Mixin ServerOptions options)
+      @Mixin ReasonOption reason)
       throws AdminException {
     RemoveDkimKeyRequest request =
         RemoveDkimKeyRequest.newBuilder()
@@ -244,44 +212,27 @@ public final class DkimCommand {
             .setSelector(selector)
             .setReason(reason.text())
             .build();
-    return call(
-        options,
-        keys -> ListDkimKeysResponse.newBuilder().addKeys(keys.removeDkimKey(request)).build(),
-        keys ->
-            keys.forEach(
-                key -> spec.commandLine().getOut().println("Removed " + key.getRecordName())));
+    return print(
+        rpc(DkimKeysGrpc.getRemoveDkimKeyMethod(), request),
+        keys -> keys.forEach(key -> out().println("Removed " + key.getRecordName())));
   }
 
-  /** Printer of a response as text. */
-  private interface Printer {
-    void print(List<DkimKeyInfo> keys);
+  private int print(DkimKeyInfo key, Consumer<List<DkimKeyInfo>> text) {
+    return print(ListDkimKeysResponse.newBuilder().addKeys(key).build(), text);
   }
 
-  private int call(
-      ServerOptions options, Function<KeysBlockingStub, ListDkimKeysResponse> method, Printer text)
-      throws AdminException {
-    ListDkimKeysResponse response;
-    try (AdminClient client = options.client()) {
-      Duration timeout = options.timeout();
-      response = client.keys(timeout, method);
-    }
-    if (options.json()) {
-      spec.commandLine().getOut().println(ConsoleText.json(response));
-    } else {
-      text.print(response.getKeysList());
-    }
+  private int print(ListDkimKeysResponse response, Consumer<List<DkimKeyInfo>> text) {
+    output(response, _ -> text.accept(response.getKeysList()));
     return 0;
   }
 
   private void printNew(List<DkimKeyInfo> keys) {
-    spec.commandLine()
-        .getOut()
-        .println("Publish this record. The key signs as soon as the record is visible in DNS.\n");
+    out().println("Publish this record. The key signs as soon as the record is visible in DNS.\n");
     printRecords(keys);
   }
 
   private void printRecords(List<DkimKeyInfo> keys) {
-    keys.forEach(key -> spec.commandLine().getOut().println(record(key)));
+    keys.forEach(key -> out().println(record(key)));
   }
 
   /** Returns a record as in a zone file, with strings of at most 255 bytes. */

@@ -1,20 +1,15 @@
 package io.mailraft.ops.account;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaResponse;
 import io.mailraft.api.admin.QuotaUse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
-import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Shows the use of quotas. */
 @Command(
@@ -24,10 +19,8 @@ import picocli.CommandLine.Spec;
           + " that nodes have reserved for the next second count as used.",
       "Exit status: 0, 2 if the name is neither an account nor a domain, 3 if the node cannot be"
           + " reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class QuotaCommand implements Callable<Integer> {
+    })
+public final class QuotaCommand extends AdminCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "ACCOUNT|DOMAIN",
@@ -36,41 +29,37 @@ public final class QuotaCommand implements Callable<Integer> {
       description = "Account or sender domain (default: all quotas in use).")
   private String name = "";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
-    QuotaResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.quota(QuotaRequest.newBuilder().setName(name).build(), options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-      return 0;
-    }
-    if (response.getUsesCount() == 0) {
-      out.println(
-          name.isEmpty() ? "No quota is in use." : ConsoleText.printable(name) + " has no quota.");
-      return 0;
-    }
-    ConsoleText.Table table =
-        new ConsoleText.Table("SCOPE", "NAME", "UNIT", "USED", "LIMIT", "UNTIL");
-    for (QuotaUse use : response.getUsesList()) {
-      table.row(
-          use.getScope(),
-          use.getName(),
-          use.getUnit() + "/" + use.getPeriod(),
-          Long.toUnsignedString(use.getUsed()),
-          Long.toUnsignedString(use.getLimit()),
-          ConsoleText.time(use.getUntilMillis()));
-    }
-    table.print(out);
-    if (response.getMore()) {
-      out.println(
-          "There are more quotas. To see one of them, add an account or a domain to the command.");
-    }
+    QuotaResponse response =
+        rpc(ClusterGrpc.getQuotaMethod(), QuotaRequest.newBuilder().setName(name).build());
+    output(
+        response,
+        out -> {
+          if (response.getUsesCount() == 0) {
+            out.println(
+                name.isEmpty()
+                    ? "No quota is in use."
+                    : ConsoleText.printable(name) + " has no quota.");
+            return;
+          }
+          ConsoleText.Table table =
+              new ConsoleText.Table("SCOPE", "NAME", "UNIT", "USED", "LIMIT", "UNTIL");
+          for (QuotaUse use : response.getUsesList()) {
+            table.row(
+                use.getScope(),
+                use.getName(),
+                use.getUnit() + "/" + use.getPeriod(),
+                Long.toUnsignedString(use.getUsed()),
+                Long.toUnsignedString(use.getLimit()),
+                ConsoleText.time(use.getUntilMillis()));
+          }
+          table.print(out);
+          if (response.getMore()) {
+            out.println(
+                "There are more quotas. To see one of them, add an account or a domain to the command.");
+          }
+        });
     return 0;
   }
 }

@@ -1,14 +1,13 @@
 package io.mailraft.ops.backup;
 
+import io.mailraft.api.admin.BackupsGrpc;
 import io.mailraft.api.admin.CreateBackupRequest;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -26,10 +25,8 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Writes a backup of the cluster to a file. */
 @Command(
@@ -42,10 +39,8 @@ import picocli.CommandLine.Spec;
           + " key for secrets, which is in a file of each node. The command prints the name of this file.",
       "Exit status: 0; 1 if the file cannot be written; 2 if the command line is wrong; 3 if the"
           + " node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class BackupCommand implements Callable<Integer> {
+    })
+public final class BackupCommand extends AdminCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
@@ -61,8 +56,6 @@ public final class BackupCommand implements Callable<Integer> {
   private boolean queue;
 
   @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException {
@@ -72,22 +65,20 @@ public final class BackupCommand implements Callable<Integer> {
             ? target.resolve("mailraft-" + TIME.format(now) + ".backup")
             : target;
     Optional<BackupCipher> cipher = passphrase.forWriting().map(BackupCipher::create);
-    try (AdminClient client = options.client()) {
-      print(file, write(client, file.toAbsolutePath(), cipher));
+    try {
+      print(file, write(file.toAbsolutePath(), cipher));
       return 0;
     } catch (FileAlreadyExistsException e) {
-      spec.commandLine().getErr().println("mailraft: " + file + " exists; choose another name");
+      err().println("mailraft: " + file + " exists; choose another name");
       return ExitStatus.FAILED;
     } catch (IOException e) {
-      spec.commandLine()
-          .getErr()
-          .println("mailraft: no backup written to " + file + ": " + e.getMessage());
+      err().println("mailraft: no backup written to " + file + ": " + e.getMessage());
       return ExitStatus.FAILED;
     }
   }
 
   /** Writes to a temporary file first, so that the file is complete whenever it exists. */
-  private BackupFile write(AdminClient client, Path file, Optional<BackupCipher> cipher)
+  private BackupFile write(Path file, Optional<BackupCipher> cipher)
       throws AdminException, IOException {
     if (Files.exists(file)) {
       throw new FileAlreadyExistsException(file.toString());
@@ -102,10 +93,14 @@ public final class BackupCommand implements Callable<Integer> {
         OutputStream out = Channels.newOutputStream(channel);
         if (cipher.isPresent()) {
           try (OutputStream encrypting = cipher.get().encrypt(out)) {
-            client.createBackup(request, encrypting);
+            client().stream(
+                BackupsGrpc.getCreateBackupMethod(),
+                request,
+                part -> part.getContent().writeTo(encrypting));
           }
         } else {
-          client.createBackup(request, out);
+          client().stream(
+              BackupsGrpc.getCreateBackupMethod(), request, part -> part.getContent().writeTo(out));
         }
         channel.force(true);
       }
@@ -123,7 +118,7 @@ public final class BackupCommand implements Callable<Integer> {
   private void print(Path file, BackupFile backup) throws IOException {
     BackupHeader header = backup.header();
     BackupEnd end = backup.end();
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     out.println(
         "%s: %d bytes, %d versions of the cluster document, %d entries, %s"
             .formatted(
@@ -138,8 +133,7 @@ public final class BackupCommand implements Callable<Integer> {
         "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
             .formatted(header.getSecretsKeyFile(), header.getNode()));
     if (!backup.isEncrypted()) {
-      spec.commandLine()
-          .getErr()
+      err()
           .println(
               "mailraft: warning: the backup is not encrypted, so whoever gets the file can read %sthe cluster document, the suppression list and the hashes of passwords; use %s"
                   .formatted(

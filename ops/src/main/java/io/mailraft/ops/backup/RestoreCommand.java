@@ -1,17 +1,16 @@
 package io.mailraft.ops.backup;
 
+import io.mailraft.api.admin.BackupsGrpc;
 import io.mailraft.api.admin.BeginRestoreRequest;
 import io.mailraft.api.admin.RestoreRecordsRequest;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.NoSuchFileException;
@@ -20,11 +19,8 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Restores a new cluster from a backup. */
 @Command(
@@ -34,10 +30,8 @@ import picocli.CommandLine.Spec;
       "A changed or incomplete file is refused before anything is restored. An interrupted restore can be repeated with the same file.",
       "Exit status: 0; 1 if the file is damaged or the cluster refuses it; 2 if the command line is"
           + " wrong; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class RestoreCommand implements Callable<Integer> {
+    })
+public final class RestoreCommand extends AdminCommand implements Callable<Integer> {
 
   /** Long enough for an election. */
   private static final Duration BATCH_TIMEOUT = Duration.ofMinutes(1);
@@ -63,25 +57,23 @@ public final class RestoreCommand implements Callable<Integer> {
   private boolean unverified;
 
   @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException {
     BackupEnd end;
     BackupHeader header;
-    try (AdminClient client = options.client()) {
+    try {
       BackupFile backup = BackupFile.open(file, passphrase.forReading());
       header = backup.header();
       end = backup.end();
-      restore(client, backup);
+      restore(backup);
     } catch (NoSuchFileException e) {
-      throw new ParameterException(spec.commandLine(), "there is no file " + file, e);
+      throw invalid("there is no file " + file, e);
     } catch (IOException e) {
-      spec.commandLine().getErr().println("mailraft: cannot restore: " + e.getMessage());
+      err().println("mailraft: cannot restore: " + e.getMessage());
       return ExitStatus.FAILED;
     }
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     out.println(
         "Restored the state of cluster %s at %s: %d versions of the cluster document, %d entries."
             .formatted(
@@ -102,7 +94,7 @@ public final class RestoreCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void restore(AdminClient client, BackupFile backup) throws AdminException, IOException {
+  private void restore(BackupFile backup) throws AdminException, IOException {
     String id = backup.header().getId();
     BeginRestoreRequest begin =
         BeginRestoreRequest.newBuilder()
@@ -115,7 +107,7 @@ public final class RestoreCommand implements Callable<Integer> {
             // The passphrase is often on a node, so it is enough only if the key is lost.
             .setUnverified(unverified || (withoutSecrets && backup.isEncrypted()))
             .build();
-    var _ = client.backups(options.timeout(), stub -> stub.beginRestore(begin));
+    var _ = rpc(BackupsGrpc.getBeginRestoreMethod(), begin);
     backup.read(
         records -> {
           RestoreRecordsRequest batch =
@@ -123,7 +115,7 @@ public final class RestoreCommand implements Callable<Integer> {
                   .setBackup(id)
                   .addAllRecords(records.stream().map(BackupRecord::toByteString).toList())
                   .build();
-          var _ = client.backups(BATCH_TIMEOUT, stub -> stub.restoreRecords(batch));
+          var _ = client().call(BackupsGrpc.getRestoreRecordsMethod(), batch, BATCH_TIMEOUT);
         });
   }
 }

@@ -3,9 +3,9 @@ package io.mailraft.ops.cluster;
 import io.mailraft.api.admin.VerifyStateResponse;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.VersionProvider;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryLedger;
@@ -14,7 +14,6 @@ import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,10 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Runs a cluster on this machine and kills its leader, to show that no mail is lost. */
 @Command(
@@ -37,10 +33,8 @@ import picocli.CommandLine.Spec;
           + " the leader, restarts it, and checks that each message was delivered. The demo uses"
           + " free ports and removes its files.",
       "Exit status: 0 if no message was lost or changed and all replicas are equal, else 1."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class DemoCommand implements Callable<Integer> {
+    })
+public final class DemoCommand extends BaseCommand implements Callable<Integer> {
   private static final int NODES = 3;
   private static final int SESSIONS = 12;
   private static final int MESSAGES_MAX = 1_000_000;
@@ -66,15 +60,12 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(names = "--keep", description = "Keep the directory of config files, data and logs.")
   private boolean keep;
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   private final long startNanos = System.nanoTime();
 
   @Override
   public Integer call() throws IOException, InterruptedException, TimeoutException, AdminException {
     if (messages < 100 || messages > MESSAGES_MAX) {
-      throw new ParameterException(
-          spec.commandLine(), "--messages must be 100 to " + MESSAGES_MAX + ": " + messages);
+      throw invalid("--messages must be 100 to " + MESSAGES_MAX + ": " + messages);
     }
     long messageSeed = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1, 1_000_000));
     DeliveryLedger deliveryLedger = new DeliveryLedger();
@@ -186,10 +177,6 @@ public final class DemoCommand implements Callable<Integer> {
     out()
         .println(
             "[" + seconds(System.nanoTime() - startNanos) + "] " + ConsoleText.printable(text));
-  }
-
-  private PrintWriter out() {
-    return spec.commandLine().getOut();
   }
 
   private static String seconds(long nanos) {

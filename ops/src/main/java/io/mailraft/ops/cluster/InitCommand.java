@@ -1,8 +1,8 @@
 package io.mailraft.ops.cluster;
 
+import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -12,9 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Creates the settings of a new node. */
 @Command(
@@ -23,16 +21,12 @@ import picocli.CommandLine.Spec;
       "Writes DIR/mailraft.yaml with comments. The node works without changes: start it with"
           + " \"mailraft start -d DIR\".",
       "Exit status: 0, 1 if the file exists or cannot be written."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class InitCommand implements Callable<Integer> {
+    })
+public final class InitCommand extends BaseCommand implements Callable<Integer> {
   private static final String FILE = "mailraft.yaml";
 
   @Parameters(paramLabel = "DIR", description = "Directory of the node; created if missing.")
   private Path directory = Path.of("");
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() {
@@ -54,14 +48,14 @@ public final class InitCommand implements Callable<Integer> {
     } catch (IOException e) {
       return failed("cannot write " + file + ": " + e);
     }
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     out.println("created " + file);
     out.println("start the node with: mailraft start -d " + directory);
     return 0;
   }
 
   private int failed(String reason) {
-    spec.commandLine().getErr().println("mailraft: " + ConsoleText.printable(reason));
+    err().println("mailraft: " + ConsoleText.printable(reason));
     return ExitStatus.FAILED;
   }
 }

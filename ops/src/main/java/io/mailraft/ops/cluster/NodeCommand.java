@@ -1,6 +1,5 @@
 package io.mailraft.ops.cluster;
 
-import io.mailraft.ops.command.VersionProvider;
 import picocli.CommandLine.Command;
 
 /** Commands for the nodes of a cluster. */
@@ -8,8 +7,6 @@ import picocli.CommandLine.Command;
     name = "node",
     description =
         "Adds, drains and removes nodes, replaces their keys, and repairs the data of a stopped node.",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       NodeTokenCommand.class,

@@ -1,17 +1,18 @@
 package io.mailraft.ops.cluster;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.DrainNodeRequest;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.NodeDrain;
 import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.config.value.Durations;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.VersionProvider;
 import io.mailraft.ops.message.AuthorOptions;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -21,11 +22,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Drains a node, and waits until it can be stopped. */
 @Command(
@@ -37,10 +35,8 @@ import picocli.CommandLine.Spec;
       "Exit status: 0 if the node has drained; 1 if it is unknown, if mail of a zone would wait, or"
           + " if it still drains after --wait; 2 if the command line is wrong; 3 if the node selected"
           + " by --server cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class NodeDrainCommand implements Callable<Integer> {
+    })
+final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 500;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the node.")
@@ -66,16 +62,10 @@ final class NodeDrainCommand implements Callable<Integer> {
   private String wait = "5m";
 
   @Mixin private AuthorOptions options = new AuthorOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException, InterruptedException {
-    Duration waitMax;
-    try {
-      waitMax = Durations.parse(wait);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--wait: " + e.getMessage(), e);
-    }
+    Duration waitMax = duration("--wait", wait);
     DrainNodeRequest request =
         DrainNodeRequest.newBuilder()
             .setNode(node)
@@ -84,21 +74,18 @@ final class NodeDrainCommand implements Callable<Integer> {
             .setUntilRestart(untilRestart)
             .setForce(force)
             .build();
-    try (AdminClient client = options.server().client()) {
-      var _ = client.nodes(options.server().timeout(), stub -> stub.drain(request));
-      return await(client, waitMax);
-    }
+    var _ = rpc(NodesGrpc.getDrainMethod(), request);
+    return await(waitMax);
   }
 
-  private int await(AdminClient client, Duration waitMax)
-      throws AdminException, InterruptedException {
-    PrintWriter out = spec.commandLine().getOut();
+  private int await(Duration waitMax) throws AdminException, InterruptedException {
+    PrintWriter out = out();
     long end = System.nanoTime() + waitMax.toNanos();
     String printed = "";
     while (true) {
       StatusResponse status;
       try {
-        status = client.status(options.server().timeout());
+        status = rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
       } catch (UnreachableException e) {
         if (System.nanoTime() - end >= 0) {
           throw e;
@@ -113,7 +100,7 @@ final class NodeDrainCommand implements Callable<Integer> {
               .findFirst();
       boolean isDone = drain.filter(NodeDrain::getDone).isPresent();
       boolean isLast = isDone || drain.isEmpty() || System.nanoTime() - end >= 0;
-      if (options.server().json()) {
+      if (json()) {
         if (isLast) {
           out.println(ConsoleText.json(drain.orElse(NodeDrain.getDefaultInstance())));
         }

@@ -1,30 +1,26 @@
 package io.mailraft.ops.cluster;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.ListMembersRequest;
 import io.mailraft.api.admin.Member;
 import io.mailraft.api.admin.MemberState;
+import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.RemoveMemberRequest;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.config.value.Durations;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.ReasonOption;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Removes a node from the cluster, and waits until it has left. */
 @Command(
@@ -36,10 +32,8 @@ import picocli.CommandLine.Spec;
       "Exit status: 0 if the node has left; 1 if it is unknown, if the cluster would lose its"
           + " majority, if mail of a zone would wait, or if the node has not left after --wait; 2 if the"
           + " command line is wrong; 3 if the node selected by --server cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class NodeRemoveCommand implements Callable<Integer> {
+    })
+final class NodeRemoveCommand extends AdminCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 500;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the node.")
@@ -60,17 +54,10 @@ final class NodeRemoveCommand implements Callable<Integer> {
   private String wait = "5m";
 
   @Mixin private ReasonOption reason = new ReasonOption();
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException, InterruptedException {
-    Duration waitMax;
-    try {
-      waitMax = Durations.parse(wait);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--wait: " + e.getMessage(), e);
-    }
+    Duration waitMax = duration("--wait", wait);
     RemoveMemberRequest request =
         RemoveMemberRequest.newBuilder()
             .setNode(node)
@@ -78,20 +65,21 @@ final class NodeRemoveCommand implements Callable<Integer> {
             .setForce(force)
             .setReason(reason.text())
             .build();
-    try (AdminClient client = options.client()) {
-      boolean removesServer = client.status(options.timeout()).getNode().equals(node);
-      var _ = client.nodes(options.timeout(), stub -> stub.removeMember(request));
-      return await(client, waitMax, removesServer);
-    }
+    boolean removesServer =
+        rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+            .getNode()
+            .equals(node);
+    var _ = rpc(NodesGrpc.getRemoveMemberMethod(), request);
+    return await(waitMax, removesServer);
   }
 
-  private int await(AdminClient client, Duration waitMax, boolean removesServer)
+  private int await(Duration waitMax, boolean removesServer)
       throws AdminException, InterruptedException {
     long end = System.nanoTime() + waitMax.toNanos();
     Member last = Member.getDefaultInstance();
     while (true) {
       try {
-        Member member = member(client);
+        Member member = member();
         if (!member.equals(last)) {
           last = member;
           print(member);
@@ -116,9 +104,8 @@ final class NodeRemoveCommand implements Callable<Integer> {
     }
   }
 
-  private Member member(AdminClient client) throws AdminException {
-    return client
-        .nodes(options.timeout(), stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()))
+  private Member member() throws AdminException {
+    return rpc(NodesGrpc.getListMembersMethod(), ListMembersRequest.getDefaultInstance())
         .getMembersList()
         .stream()
         .filter(each -> each.getName().equals(node))
@@ -127,21 +114,20 @@ final class NodeRemoveCommand implements Callable<Integer> {
   }
 
   private void print(Member member) {
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(member));
-      return;
-    }
-    out.println(
-        ConsoleText.printable(
-            member.getState() == MemberState.MEMBER_REMOVED
-                ? node + " has left the cluster; its data directory can be deleted"
-                : node
-                    + " leaves the cluster"
-                    + (member.getWaitsFor().isEmpty() ? "" : ": " + member.getWaitsFor())));
-    if (member.getState() == MemberState.MEMBER_REMOVED) {
-      out.println(
-          "Its disk has the keys of the cluster. Unless you erase it, replace them: mailraft node rotate-keys");
-    }
+    output(
+        member,
+        out -> {
+          out.println(
+              ConsoleText.printable(
+                  member.getState() == MemberState.MEMBER_REMOVED
+                      ? node + " has left the cluster; its data directory can be deleted"
+                      : node
+                          + " leaves the cluster"
+                          + (member.getWaitsFor().isEmpty() ? "" : ": " + member.getWaitsFor())));
+          if (member.getState() == MemberState.MEMBER_REMOVED) {
+            out.println(
+                "Its disk has the keys of the cluster. Unless you erase it, replace them: mailraft node rotate-keys");
+          }
+        });
   }
 }

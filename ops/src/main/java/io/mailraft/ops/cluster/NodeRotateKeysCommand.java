@@ -2,27 +2,22 @@ package io.mailraft.ops.cluster;
 
 import io.mailraft.api.admin.GetKeyRotationRequest;
 import io.mailraft.api.admin.KeyRotation;
+import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.RotateKeysRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.config.value.Durations;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.ReasonOption;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Replaces the keys of the cluster, and waits until all nodes use the new ones. */
 @Command(
@@ -35,10 +30,8 @@ import picocli.CommandLine.Spec;
           + " If the command is interrupted, the rotation continues.",
       "Exit status: 0 if the rotation is complete; 1 if it cannot begin, or is not complete after"
           + " --wait; 2 if the command line is wrong; 3 if the node selected by --server cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class NodeRotateKeysCommand implements Callable<Integer> {
+    })
+final class NodeRotateKeysCommand extends AdminCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 500;
 
   private static final String STILL_KNOWN =
@@ -66,51 +59,36 @@ final class NodeRotateKeysCommand implements Callable<Integer> {
   private String wait = "5m";
 
   @Mixin private ReasonOption reason = new ReasonOption();
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException, InterruptedException {
-    Duration waitMax;
-    try {
-      waitMax = Durations.parse(wait);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--wait: " + e.getMessage(), e);
-    }
+    Duration waitMax = duration("--wait", wait);
     RotateKeysRequest request =
         RotateKeysRequest.newBuilder()
             .setAuthor(CurrentUser.name())
             .setReason(reason.text())
             .build();
-    try (AdminClient client = options.client()) {
-      KeyRotation first =
-          status
-              ? progress(client)
-              : client.nodes(options.timeout(), stub -> stub.rotateKeys(request));
-      return await(client, first, waitMax);
-    }
+    KeyRotation first = status ? progress() : rpc(NodesGrpc.getRotateKeysMethod(), request);
+    return await(first, waitMax);
   }
 
-  private KeyRotation progress(AdminClient client) throws AdminException {
-    return client.nodes(
-        options.timeout(), stub -> stub.getKeyRotation(GetKeyRotationRequest.getDefaultInstance()));
+  private KeyRotation progress() throws AdminException {
+    return rpc(NodesGrpc.getGetKeyRotationMethod(), GetKeyRotationRequest.getDefaultInstance());
   }
 
-  private int await(AdminClient client, KeyRotation first, Duration waitMax)
+  private int await(KeyRotation first, Duration waitMax)
       throws AdminException, InterruptedException {
     long end = System.nanoTime() + waitMax.toNanos();
     KeyRotation last = first;
     print(last);
     while (!last.getComplete()) {
       if (System.nanoTime() - end >= 0) {
-        spec.commandLine()
-            .getErr()
-            .println("The rotation continues. To follow it: mailraft node rotate-keys --status");
+        err().println("The rotation continues. To follow it: mailraft node rotate-keys --status");
         return waitMax.isZero() ? 0 : ExitStatus.FAILED;
       }
       TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
       try {
-        KeyRotation next = progress(client);
+        KeyRotation next = progress();
         // A node that has just started can show the previous rotation.
         if (next.getId().equals(first.getId()) && !next.equals(last)) {
           last = next;
@@ -126,19 +104,20 @@ final class NodeRotateKeysCommand implements Callable<Integer> {
   }
 
   private void print(KeyRotation rotation) {
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(rotation));
-    } else if (rotation.getComplete()) {
-      printResult(rotation, out);
-    } else {
-      out.println(
-          ConsoleText.printable(
-              rotation.getStep()
-                  + (rotation.getWaitsForCount() == 0
-                      ? ""
-                      : "; waiting for " + String.join("; ", rotation.getWaitsForList()))));
-    }
+    output(
+        rotation,
+        out -> {
+          if (rotation.getComplete()) {
+            printResult(rotation, out);
+          } else {
+            out.println(
+                ConsoleText.printable(
+                    rotation.getStep()
+                        + (rotation.getWaitsForCount() == 0
+                            ? ""
+                            : "; waiting for " + String.join("; ", rotation.getWaitsForList()))));
+          }
+        });
   }
 
   private static void printResult(KeyRotation rotation, PrintWriter out) {

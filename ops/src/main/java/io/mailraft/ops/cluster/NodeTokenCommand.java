@@ -2,18 +2,14 @@ package io.mailraft.ops.cluster;
 
 import io.mailraft.api.admin.CreateJoinTokenRequest;
 import io.mailraft.api.admin.CreateJoinTokenResponse;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Creates a token with which a new machine joins the cluster. */
 @Command(
@@ -25,10 +21,8 @@ import picocli.CommandLine.Spec;
           + " Restart the node afterwards if the command says so.",
       "Exit status: 0; 1 if the node cannot create a token; 2 if the command line is wrong; 3 if the"
           + " node selected by --server cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class NodeTokenCommand implements Callable<Integer> {
+    })
+final class NodeTokenCommand extends AdminCommand implements Callable<Integer> {
   @Option(
       names = "--address",
       paramLabel = "HOST:PORT",
@@ -45,38 +39,31 @@ final class NodeTokenCommand implements Callable<Integer> {
       description = "Time until the token expires, at most 7d (default: ${DEFAULT-VALUE}).")
   private String validity = "1h";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
-    CreateJoinTokenResponse response;
-    try (AdminClient client = options.client()) {
-      CreateJoinTokenRequest request =
-          CreateJoinTokenRequest.newBuilder().setValidity(validity).setAddress(address).build();
-      response = client.nodes(options.timeout(), stub -> stub.createJoinToken(request));
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-      return 0;
-    }
-    // On stderr, so that scripts can use the output as the token.
-    PrintWriter notes = spec.commandLine().getErr();
-    if (response.getRestart()) {
-      notes.println(
-          "First restart "
-              + response.getNode()
-              + ": until then, other nodes cannot reach it at "
-              + response.getAddress()
-              + ".");
-    }
-    notes.println(
-        "Then run \"mailraft node join\" on the new machine, until "
-            + ConsoleText.time(response.getUntilMillis())
-            + ". Token:");
-    notes.flush();
-    out.println(response.getToken());
+    CreateJoinTokenRequest request =
+        CreateJoinTokenRequest.newBuilder().setValidity(validity).setAddress(address).build();
+    CreateJoinTokenResponse response = rpc(NodesGrpc.getCreateJoinTokenMethod(), request);
+    output(
+        response,
+        out -> {
+          // On stderr, so that scripts can use the output as the token.
+          PrintWriter notes = err();
+          if (response.getRestart()) {
+            notes.println(
+                "First restart "
+                    + response.getNode()
+                    + ": until then, other nodes cannot reach it at "
+                    + response.getAddress()
+                    + ".");
+          }
+          notes.println(
+              "Then run \"mailraft node join\" on the new machine, until "
+                  + ConsoleText.time(response.getUntilMillis())
+                  + ". Token:");
+          notes.flush();
+          out.println(response.getToken());
+        });
     return 0;
   }
 }

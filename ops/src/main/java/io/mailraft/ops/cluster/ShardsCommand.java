@@ -1,28 +1,23 @@
 package io.mailraft.ops.cluster;
 
 import io.mailraft.api.admin.AddShardsRequest;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.SetReplicasRequest;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.config.value.Durations;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
-import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Shows the shards, or increases their number or that of their replicas. */
 @Command(
@@ -34,10 +29,8 @@ import picocli.CommandLine.Spec;
       "Exit status: 0 if the cluster has this number of shards or replicas, and all are in use; 1 if"
           + " not; 2 if the command line is wrong; 3 if the node selected by --server"
           + " cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class ShardsCommand implements Callable<Integer> {
+    })
+public final class ShardsCommand extends AdminCommand implements Callable<Integer> {
   private static final long INTERVAL_MILLIS = 200;
 
   @Option(
@@ -63,51 +56,40 @@ public final class ShardsCommand implements Callable<Integer> {
               + " ${DEFAULT-VALUE}); 0s: do not wait.")
   private String wait = "1m";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException, InterruptedException {
-    Duration waitMax;
-    try {
-      waitMax = Durations.parse(wait);
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--wait: " + e.getMessage(), e);
-    }
-    try (AdminClient client = options.client()) {
-      boolean isGrowing = spec.commandLine().getParseResult().hasMatchedOption("--increase-to");
-      if (spec.commandLine().getParseResult().hasMatchedOption("--replicas")) {
-        if (isGrowing) {
-          throw new ParameterException(
-              spec.commandLine(), "--increase-to and --replicas need two commands");
-        }
-        SetReplicasRequest request =
-            SetReplicasRequest.newBuilder()
-                .setReplicas(replicas)
-                .setAuthor(CurrentUser.name())
-                .build();
-        var _ = client.nodes(options.timeout(), stub -> stub.setReplicas(request));
-        return await(client, waitMax);
+    Duration waitMax = duration("--wait", wait);
+    boolean isGrowing = commandLine().getParseResult().hasMatchedOption("--increase-to");
+    if (commandLine().getParseResult().hasMatchedOption("--replicas")) {
+      if (isGrowing) {
+        throw invalid("--increase-to and --replicas need two commands");
       }
-      if (!isGrowing) {
-        print(client.status(options.timeout()));
-        return 0;
-      }
-      AddShardsRequest request =
-          AddShardsRequest.newBuilder().setShards(number).setAuthor(CurrentUser.name()).build();
-      var _ = client.nodes(options.timeout(), stub -> stub.addShards(request));
-      return await(client, waitMax);
+      SetReplicasRequest request =
+          SetReplicasRequest.newBuilder()
+              .setReplicas(replicas)
+              .setAuthor(CurrentUser.name())
+              .build();
+      var _ = rpc(NodesGrpc.getSetReplicasMethod(), request);
+      return await(waitMax);
     }
+    if (!isGrowing) {
+      print(rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance()));
+      return 0;
+    }
+    AddShardsRequest request =
+        AddShardsRequest.newBuilder().setShards(number).setAuthor(CurrentUser.name()).build();
+    var _ = rpc(NodesGrpc.getAddShardsMethod(), request);
+    return await(waitMax);
   }
 
   /** Waits until the node stores new mail in all shards, and all replicas are complete. */
-  private int await(AdminClient client, Duration waitMax)
-      throws AdminException, InterruptedException {
+  private int await(Duration waitMax) throws AdminException, InterruptedException {
     long end = System.nanoTime() + waitMax.toNanos();
     while (true) {
       boolean isLast = System.nanoTime() - end >= 0;
       try {
-        StatusResponse status = client.status(options.timeout());
+        StatusResponse status =
+            rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
         int nodes = Math.min(replicas, status.getNodesCount());
         boolean isDone =
             shards(status) >= number
@@ -141,28 +123,25 @@ public final class ShardsCommand implements Callable<Integer> {
   }
 
   private void print(StatusResponse status) {
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(
-          ConsoleText.json(
-              StatusResponse.newBuilder()
-                  .addAllGroups(status.getGroupsList().subList(1, status.getGroupsCount()))
-                  .build()));
-      return;
-    }
-    ConsoleText.Table shards = new ConsoleText.Table("SHARD", "LEADER", "REPLICAS");
-    for (GroupStatus group : status.getGroupsList().subList(1, status.getGroupsCount())) {
-      shards.row(
-          group.getName(),
-          group.getLeader().isEmpty() ? "unknown" : group.getLeader(),
-          replicas(group));
-    }
-    shards.print(out);
-    if (shards(status) < number) {
-      out.println(
-          "The cluster gets "
-              + number
-              + " shards; the others are used as soon as a majority of the nodes has opened them");
-    }
+    output(
+        StatusResponse.newBuilder()
+            .addAllGroups(status.getGroupsList().subList(1, status.getGroupsCount()))
+            .build(),
+        out -> {
+          ConsoleText.Table shards = new ConsoleText.Table("SHARD", "LEADER", "REPLICAS");
+          for (GroupStatus group : status.getGroupsList().subList(1, status.getGroupsCount())) {
+            shards.row(
+                group.getName(),
+                group.getLeader().isEmpty() ? "unknown" : group.getLeader(),
+                replicas(group));
+          }
+          shards.print(out);
+          if (shards(status) < number) {
+            out.println(
+                "The cluster gets "
+                    + number
+                    + " shards; the others are used as soon as a majority of the nodes has opened them");
+          }
+        });
   }
 }

@@ -1,19 +1,20 @@
 package io.mailraft.ops.cluster;
 
 import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.ListProblemsRequest;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.admin.Suspension;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.ZoneStatus;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import io.mailraft.ops.diagnose.TopCommand;
 import io.mailraft.ops.message.SuspensionOptions;
 import java.io.PrintWriter;
@@ -23,9 +24,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Shows nodes, Raft groups and zones. */
 @Command(
@@ -34,10 +32,8 @@ import picocli.CommandLine.Spec;
       "Shows the nodes, Raft groups, zones and problems of the cluster, as one node sees them.",
       "Exit status: 0 if the node is ready and all nodes are live, 1 if not, 3 if the node cannot"
           + " be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class StatusCommand implements Callable<Integer> {
+    })
+public final class StatusCommand extends AdminCommand implements Callable<Integer> {
   /** Time for the problems, because the node asks others for them, and some may be down. */
   private static final Duration PROBLEMS_TIMEOUT = Duration.ofMillis(500);
 
@@ -55,22 +51,15 @@ public final class StatusCommand implements Callable<Integer> {
           "webhook",
           "notice");
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
-    PrintWriter out = spec.commandLine().getOut();
-    StatusResponse status;
-    try (AdminClient client = options.client()) {
-      status = client.status(options.timeout());
-      if (options.json()) {
-        out.println(ConsoleText.json(status));
-      } else {
-        print(status, out);
-        printProblems(client, out);
-      }
-    }
+    StatusResponse status = rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    output(
+        status,
+        out -> {
+          print(status, out);
+          printProblems(out);
+        });
     boolean isComplete = status.getNodesList().stream().allMatch(NodeStatus::getLive);
     return status.getReady() && isComplete ? 0 : ExitStatus.FAILED;
   }
@@ -170,14 +159,15 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   /** Prints the problems that the tables do not show. */
-  private static void printProblems(AdminClient client, PrintWriter out) {
+  private void printProblems(PrintWriter out) {
     List<Problem> problems;
     try {
       problems =
-          client
-              .traffic(
-                  PROBLEMS_TIMEOUT,
-                  stub -> stub.listProblems(ListProblemsRequest.getDefaultInstance()))
+          client()
+              .call(
+                  TrafficGrpc.getListProblemsMethod(),
+                  ListProblemsRequest.getDefaultInstance(),
+                  PROBLEMS_TIMEOUT)
               .getProblemsList()
               .stream()
               .filter(problem -> !SHOWN.contains(problem.getKind()))

@@ -1,22 +1,19 @@
 package io.mailraft.ops.cluster;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.ReplicaChecksum;
+import io.mailraft.api.admin.VerifyStateRequest;
 import io.mailraft.api.admin.VerifyStateResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Compares the checksums of all replicas (I8). */
 @Command(
@@ -25,30 +22,21 @@ import picocli.CommandLine.Spec;
       "Compares the checksums of all replicas of each Raft group at the same log index.",
       "Exit status: 0 if all replicas are equal; 1 if replicas differ; 3 if the node cannot be"
           + " reached; 4 if the replicas that answered are equal, but some did not answer."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class VerifyStateCommand implements Callable<Integer> {
+    })
+public final class VerifyStateCommand extends AdminCommand implements Callable<Integer> {
   /** Exit status if the replicas that answered are equal, but some did not answer. */
   static final int EXIT_INCOMPLETE = 4;
 
   private static final int DIGEST_SHOWN_CHARACTERS = 16;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
-    VerifyStateResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.verifyState(options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      print(response, out);
-    }
+    // The checksums get less time than the call, so that the response names silent nodes.
+    VerifyStateResponse response =
+        rpc(
+            ClusterGrpc.getVerifyStateMethod(),
+            VerifyStateRequest.newBuilder().setTimeoutMillis(timeout().toMillis() * 3 / 5).build());
+    output(response, out -> print(response, out));
     if (allEqual(response)) {
       return 0;
     }

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Output of the commands: tables, times, JSON, and untrusted text without control characters. */
@@ -36,6 +37,11 @@ public final class ConsoleText {
   /** Returns at most the first characters of a text, and dots if there are more. */
   public static String shortened(String text, int charsMax) {
     return text.length() <= charsMax ? text : text.substring(0, charsMax) + "...";
+  }
+
+  /** Returns a word with a capital first letter. */
+  public static String capitalized(String word) {
+    return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
   }
 
   /** Returns a time in UTC, to the second. */

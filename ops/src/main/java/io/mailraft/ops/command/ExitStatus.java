@@ -1,9 +1,12 @@
 package io.mailraft.ops.command;
 
-/** Exit statuses of commands, in addition to 0 for success and 2 for invalid arguments. */
+/** Exit statuses of commands, in addition to 0 for success. */
 public final class ExitStatus {
   /** Exit status if a check was negative or the request had no effect. */
   public static final int FAILED = 1;
+
+  /** Exit status if the command line or another input is wrong. */
+  public static final int USAGE = 2;
 
   /** Exit status if the node cannot be reached. */
   public static final int UNREACHABLE = 3;

@@ -12,15 +12,14 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /** Common options of all commands that talk to a node. */
-public final class ServerOptions {
+final class ServerOptions {
   /** Output format. */
   enum Output {
     TEXT,
@@ -63,9 +62,6 @@ public final class ServerOptions {
       description = "Directory of the node, as for \"mailraft start -d\".")
   private @Nullable Path directory;
 
-  @Spec(Spec.Target.MIXEE)
-  private CommandSpec command = CommandSpec.create();
-
   @Option(
       names = "--token-file",
       paramLabel = "FILE",
@@ -89,29 +85,49 @@ public final class ServerOptions {
       description = "Timeout in seconds (default: ${DEFAULT-VALUE}).")
   private int timeoutSeconds = 10;
 
+  private final CommandLine command;
+  private @Nullable AdminClient client;
+
+  ServerOptions(CommandLine command) {
+    this.command = command;
+  }
+
   /**
-   * Returns a client of the selected node.
+   * Returns the client of the selected node.
    *
    * @throws ParameterException if the options contradict each other or the settings are invalid
    */
-  public AdminClient client() {
-    boolean namesServer = command.commandLine().getParseResult().hasMatchedOption(SERVER);
+  AdminClient client() {
+    if (client == null) {
+      client = open();
+    }
+    return client;
+  }
+
+  /** Closes the client, if it was used. */
+  void close() {
+    if (client != null) {
+      client.close();
+    }
+  }
+
+  private AdminClient open() {
+    boolean namesServer = command.getParseResult().hasMatchedOption(SERVER);
     if ((config != null || directory != null)
         && (namesServer || (config != null && directory != null))) {
-      throw new ParameterException(
-          command.commandLine(), "give only one of --server, --config and --directory");
+      throw new ParameterException(command, "give only one of --server, --config and --directory");
     }
     if (config != null) {
-      return client(Path.of(""), config);
+      return open(Path.of(""), config);
     }
     if (directory != null) {
-      return client(directory, directory.resolve("mailraft.yaml"));
+      return open(directory, directory.resolve("mailraft.yaml"));
     }
     Optional<String> installed = variable(SETTINGS);
     if (namesServer || installed.isEmpty() || variable("MAILRAFT_SERVER").isPresent()) {
       return AdminClient.of(server.host(), server.port(), Optional.ofNullable(tokenFile));
     }
-    return client(Path.of(""), Path.of(installed.get()));
+    return open(Path.of(""), Path.of(installed.get()));
   }
 
   private static Optional<String> variable(String name) {
@@ -123,12 +139,12 @@ public final class ServerOptions {
    *
    * @param base directory in which the node runs
    */
-  private AdminClient client(Path base, Path file) {
+  private AdminClient open(Path base, Path file) {
     AdminEndpoint node;
     try {
       node = ConfigLoader.adminEndpoint(ConfigSources.of(Optional.of(file)));
     } catch (ConfigException e) {
-      throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
+      throw new ParameterException(command, String.valueOf(e.getMessage()), e);
     }
     Path token = AdminTokenFiles.inDataDirectory(base.resolve(node.dataDir()));
     return AdminClient.of(
@@ -138,11 +154,11 @@ public final class ServerOptions {
         Optional.ofNullable(tokenFile).or(() -> Optional.of(token).filter(Files::isReadable)));
   }
 
-  public boolean json() {
+  boolean json() {
     return output == Output.JSON;
   }
 
-  public Duration timeout() {
+  Duration timeout() {
     return Duration.ofSeconds(Math.clamp(timeoutSeconds, 1, 3600));
   }
 

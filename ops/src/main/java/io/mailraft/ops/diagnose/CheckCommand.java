@@ -4,12 +4,11 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.admin.CheckDomainRequest;
 import io.mailraft.api.admin.CheckDomainResponse;
 import io.mailraft.api.admin.CheckFinding;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -19,12 +18,8 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Checks a sender domain against the published requirements of large receivers. */
 @Command(
@@ -35,10 +30,8 @@ import picocli.CommandLine.Spec;
           + " receivers do and which record to publish.",
       "Exit status: 0; 1 if a check failed, 2 if the command line is wrong, 3 if the node cannot be"
           + " reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class CheckCommand implements Callable<Integer> {
+    })
+public final class CheckCommand extends AdminCommand implements Callable<Integer> {
   /** Limit of the header section, in bytes. */
   private static final int HEADER_BYTES_MAX = 256 << 10;
 
@@ -53,25 +46,14 @@ public final class CheckCommand implements Callable<Integer> {
               + " one-click unsubscribe.")
   private @Nullable Path message;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     CheckDomainRequest.Builder request = CheckDomainRequest.newBuilder().setDomain(domain);
     if (message != null) {
       request.setHeader(header(message));
     }
-    CheckDomainResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.checkDomain(request.build(), options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      print(response, out);
-    }
+    CheckDomainResponse response = rpc(DiagnosticsGrpc.getCheckDomainMethod(), request.build());
+    output(response, out -> print(response, out));
     return response.getFailed() ? ExitStatus.FAILED : 0;
   }
 
@@ -85,7 +67,7 @@ public final class CheckCommand implements Callable<Integer> {
       }
       return ByteString.copyFrom(begin, 0, end);
     } catch (IOException e) {
-      throw new ParameterException(spec.commandLine(), "cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + e, e);
     }
   }
 

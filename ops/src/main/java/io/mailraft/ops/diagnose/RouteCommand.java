@@ -1,22 +1,18 @@
 package io.mailraft.ops.diagnose;
 
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.RouteResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Shows the zone that a message would use, and the rule that decides. */
 @Command(
@@ -24,10 +20,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Shows the zone of each recipient of a message, and the rule that decides. Nothing is sent.",
       "Exit status: 0, 2 if the message is invalid, 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class RouteCommand implements Callable<Integer> {
+    })
+public final class RouteCommand extends AdminCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "ADDRESS",
@@ -75,9 +69,6 @@ public final class RouteCommand implements Callable<Integer> {
               + " (default: none).")
   private String user = "";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     RouteRequest request =
@@ -89,16 +80,8 @@ public final class RouteCommand implements Callable<Integer> {
             .setListener(listener)
             .setUser(user)
             .build();
-    RouteResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.route(request, options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      print(response, user, out);
-    }
+    RouteResponse response = rpc(DiagnosticsGrpc.getRouteMethod(), request);
+    output(response, out -> print(response, user, out));
     return 0;
   }
 

@@ -1,28 +1,25 @@
 package io.mailraft.ops.diagnose;
 
 import io.mailraft.api.admin.Event;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.ReadEventsRequest;
 import io.mailraft.api.admin.SendTestMessageRequest;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.admin.WaitingDelivery;
+import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.api.admin.WhyRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Sends a test message and shows what happens to it. */
 @Command(
@@ -32,10 +29,8 @@ import picocli.CommandLine.Spec;
           + " Hooks and content checks decide about it as about any other.",
       "Exit status: 0 if it is delivered; 1 if not, or if it still waits at the end; 2 if the command"
           + " line is wrong, 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class SendCommand implements Callable<Integer> {
+    })
+public final class SendCommand extends AdminCommand implements Callable<Integer> {
   private static final String DELIVERED = "delivered";
 
   /** Events after which the result of the first attempt is known. */
@@ -80,16 +75,13 @@ public final class SendCommand implements Callable<Integer> {
       description = "Time to wait for the result (default: ${DEFAULT-VALUE}).")
   private int waitSeconds = 60;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   private long startMillis;
   private String result = "";
 
   @Override
   public Integer call() throws AdminException {
     if (waitSeconds < 1 || waitSeconds > 86_400) {
-      throw new ParameterException(spec.commandLine(), "--wait: must be 1 to 86400 seconds");
+      throw invalid("--wait: must be 1 to 86400 seconds");
     }
     SendTestMessageRequest request =
         SendTestMessageRequest.newBuilder()
@@ -99,31 +91,31 @@ public final class SendCommand implements Callable<Integer> {
             .setText(text)
             .setZone(zone)
             .build();
-    PrintWriter out = spec.commandLine().getOut();
-    try (AdminClient client = options.client()) {
-      String id = client.traffic(options.timeout(), stub -> stub.sendTestMessage(request)).getId();
-      if (!options.json()) {
-        out.println("message " + id);
-      }
-      boolean known =
-          client.events(
-              ReadEventsRequest.newBuilder().setMessage(id).setFollow(true).build(),
-              Duration.ofSeconds(waitSeconds),
-              event -> {
-                print(event, out);
-                result = event.getSeq() > 0 ? event.getType() : result;
-                return !RESULTS.contains(result);
-              });
-      if (!known) {
-        out.flush();
-        explain(client, id);
-      }
+    PrintWriter out = out();
+    String id = rpc(TrafficGrpc.getSendTestMessageMethod(), request).getId();
+    if (!json()) {
+      out.println("message " + id);
+    }
+    boolean known =
+        client()
+            .streamWhile(
+                WebhooksGrpc.getReadEventsMethod(),
+                ReadEventsRequest.newBuilder().setMessage(id).setFollow(true).build(),
+                Duration.ofSeconds(waitSeconds),
+                event -> {
+                  print(event, out);
+                  result = event.getSeq() > 0 ? event.getType() : result;
+                  return !RESULTS.contains(result);
+                });
+    if (!known) {
+      out.flush();
+      explain(id);
     }
     return result.equals(DELIVERED) ? 0 : ExitStatus.FAILED;
   }
 
   private void print(Event event, PrintWriter out) {
-    if (options.json()) {
+    if (json()) {
       out.println(event.getJson());
       return;
     }
@@ -137,12 +129,11 @@ public final class SendCommand implements Callable<Integer> {
   }
 
   /** Prints what the message waits for. */
-  private void explain(AdminClient client, String id) throws AdminException {
-    PrintWriter err = spec.commandLine().getErr();
+  private void explain(String id) throws AdminException {
+    PrintWriter err = err();
     err.println("no result within " + waitSeconds + " s; the delivery continues:");
     for (WaitingDelivery delivery :
-        client
-            .why(WhyRequest.newBuilder().setId(id).build(), options.timeout())
+        rpc(QueueAdminGrpc.getWhyMethod(), WhyRequest.newBuilder().setId(id).build())
             .getDeliveriesList()) {
       err.println(ConsoleText.printable("  " + delivery.getState()));
       for (WaitReason reason : delivery.getReasonsList()) {

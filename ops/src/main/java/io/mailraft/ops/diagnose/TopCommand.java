@@ -1,5 +1,6 @@
 package io.mailraft.ops.diagnose;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
 import io.mailraft.api.admin.ListProblemsRequest;
@@ -8,24 +9,24 @@ import io.mailraft.api.admin.ListSitesRequest;
 import io.mailraft.api.admin.ListSitesResponse;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Site;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.TrafficMinute;
 import io.mailraft.api.admin.ZoneStatus;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
 import io.mailraft.ops.command.Terminal;
-import io.mailraft.ops.command.VersionProvider;
 import io.mailraft.ops.message.QueueCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -35,11 +36,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Shows live rates, the backlog, the worst sites and the problems of the cluster. */
 @Command(
@@ -49,10 +46,8 @@ import picocli.CommandLine.Spec;
           + " problems of the cluster. The screen is redrawn until q or Ctrl-C is pressed.",
       "Prints once with --once, with --output json, or if the output is no terminal.",
       "Exit status: 0; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class TopCommand implements Callable<Integer> {
+    })
+public final class TopCommand extends AdminCommand implements Callable<Integer> {
   private static final int SITES = 4;
   private static final int ZONES = 3;
   private static final int DOMAINS = 4;
@@ -74,9 +69,6 @@ public final class TopCommand implements Callable<Integer> {
       description = "Time between two updates, 1 to 25 s (default: ${DEFAULT-VALUE}).")
   private int intervalSeconds = 2;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   /** State of the cluster at one moment. */
   private record View(
       StatusResponse status,
@@ -88,29 +80,26 @@ public final class TopCommand implements Callable<Integer> {
   @Override
   public Integer call() throws AdminException, IOException {
     if (intervalSeconds < 1 || intervalSeconds > 25) {
-      throw new ParameterException(spec.commandLine(), "--interval: must be 1 to 25 seconds");
+      throw invalid("--interval: must be 1 to 25 seconds");
     }
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     boolean terminal = Terminal.console().isPresent();
-    try (AdminClient client = options.client()) {
-      boolean live = terminal && !once && !options.json();
-      if (!live) {
-        awaitCounts(client);
-      }
-      View view = read(client);
-      if (options.json()) {
-        out.println(json(view));
-      } else if (live) {
-        follow(client, view, out);
-      } else {
-        lines(view, Integer.MAX_VALUE).forEach(out::println);
-      }
-      return 0;
+    boolean live = terminal && !once && !json();
+    if (!live) {
+      awaitCounts();
     }
+    View view = read();
+    if (json()) {
+      out.println(json(view));
+    } else if (live) {
+      follow(view, out);
+    } else {
+      lines(view, Integer.MAX_VALUE).forEach(out::println);
+    }
+    return 0;
   }
 
-  private void follow(AdminClient client, View first, PrintWriter out)
-      throws IOException, AdminException {
+  private void follow(View first, PrintWriter out) throws IOException, AdminException {
     List<String> lines = lines(first, PROBLEMS_MAX);
     try (TerminalScreen screen = new TerminalScreen(out, intervalSeconds)) {
       while (true) {
@@ -119,7 +108,7 @@ public final class TopCommand implements Callable<Integer> {
           return;
         }
         try {
-          lines = lines(read(client), PROBLEMS_MAX);
+          lines = lines(read(), PROBLEMS_MAX);
         } catch (UnreachableException e) {
           // The node may only be restarting. The last values stay visible.
           List<String> old = new ArrayList<>(lines);
@@ -130,34 +119,29 @@ public final class TopCommand implements Callable<Integer> {
     }
   }
 
-  private View read(AdminClient client) throws AdminException {
+  private View read() throws AdminException {
     return new View(
-        client.status(options.timeout()),
-        client.traffic(
-            options.timeout(),
-            stub -> stub.getTraffic(GetTrafficRequest.newBuilder().setMinutes(60).build())),
-        client.traffic(
-            options.timeout(),
-            stub -> stub.listSites(ListSitesRequest.newBuilder().setLimit(SITES).build())),
-        domains(client, options.timeout()),
-        client.traffic(
-            options.timeout(),
-            stub -> stub.listProblems(ListProblemsRequest.getDefaultInstance())));
+        rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance()),
+        rpc(
+            TrafficGrpc.getGetTrafficMethod(),
+            GetTrafficRequest.newBuilder().setMinutes(60).build()),
+        rpc(
+            TrafficGrpc.getListSitesMethod(),
+            ListSitesRequest.newBuilder().setLimit(SITES).build()),
+        domains(),
+        rpc(TrafficGrpc.getListProblemsMethod(), ListProblemsRequest.getDefaultInstance()));
   }
 
-  private static SummarizeQueueResponse domains(AdminClient client, Duration timeout)
-      throws AdminException {
-    return client.queue(
-        timeout,
-        stub -> stub.summarizeQueue(SummarizeQueueRequest.newBuilder().setLimit(DOMAINS).build()));
+  private SummarizeQueueResponse domains() throws AdminException {
+    return rpc(
+        QueueAdminGrpc.getSummarizeQueueMethod(),
+        SummarizeQueueRequest.newBuilder().setLimit(DOMAINS).build());
   }
 
   /** Waits until the node has counted the ages and reasons of a short queue. */
-  private void awaitCounts(AdminClient client) throws AdminException {
+  private void awaitCounts() throws AdminException {
     try {
-      for (int i = 0;
-          i < COUNT_TRIES && domains(client, options.timeout()).getAgesMillis() == 0;
-          i++) {
+      for (int i = 0; i < COUNT_TRIES && domains().getAgesMillis() == 0; i++) {
         TimeUnit.MILLISECONDS.sleep(COUNT_INTERVAL_MILLIS); // The node has no event for it.
       }
     } catch (InterruptedException e) {

@@ -4,11 +4,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import io.mailraft.api.admin.TraceLine;
 import io.mailraft.api.admin.TraceRequest;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -16,11 +15,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Prints SMTP conversations while they happen. */
 @Command(
@@ -30,10 +26,8 @@ import picocli.CommandLine.Spec;
           + " and the content of messages are left out.",
       "Exit status: 0 after the last conversation; 2 if the command line is wrong, 3 if the node"
           + " cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class TraceCommand implements Callable<Integer> {
+    })
+public final class TraceCommand extends AdminCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -51,24 +45,20 @@ public final class TraceCommand implements Callable<Integer> {
       description = "Number of conversations, 1 to 100 (default: ${DEFAULT-VALUE}).")
   private int conversations = 1;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   private int last;
 
   @Override
   public Integer call() throws AdminException {
-    PrintWriter out = spec.commandLine().getOut();
-    try (AdminClient client = options.client()) {
-      client.trace(
-          TraceRequest.newBuilder().setSite(site).setConversations(conversations).build(),
-          line -> print(line, out));
-      return 0;
-    }
+    PrintWriter out = out();
+    client().stream(
+        TrafficGrpc.getTraceMethod(),
+        TraceRequest.newBuilder().setSite(site).setConversations(conversations).build(),
+        line -> print(line, out));
+    return 0;
   }
 
   private void print(TraceLine line, PrintWriter out) {
-    if (options.json()) {
+    if (json()) {
       try {
         out.println(JsonFormat.printer().omittingInsignificantWhitespace().print(line));
       } catch (InvalidProtocolBufferException e) {
@@ -77,8 +67,7 @@ public final class TraceCommand implements Callable<Integer> {
       return;
     }
     if (line.getConversation() == 0) {
-      spec.commandLine()
-          .getErr()
+      err()
           .println(
               ConsoleText.printable(
                   line.getText() + "; waiting for mail to " + site + ", Ctrl-C ends the trace"));

@@ -3,25 +3,20 @@ package io.mailraft.ops.diagnose;
 import io.mailraft.api.admin.FindDeliveriesRequest;
 import io.mailraft.api.admin.FindDeliveriesResponse;
 import io.mailraft.api.admin.FoundDelivery;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.admin.WaitingDelivery;
 import io.mailraft.api.admin.WhyRequest;
 import io.mailraft.api.admin.WhyResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Shows what the deliveries of a message wait for. */
 @Command(
@@ -33,10 +28,8 @@ import picocli.CommandLine.Spec;
       "For a mail address, lists the newest messages to it, with their ids, states and last replies.",
       "Exit status: 0; 1 if there is no such message, 2 if the id is invalid, 3 if the node cannot"
           + " be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class WhyCommand implements Callable<Integer> {
+    })
+public final class WhyCommand extends AdminCommand implements Callable<Integer> {
   private static final int FOUND_MAX = 20;
 
   @Parameters(
@@ -53,67 +46,52 @@ public final class WhyCommand implements Callable<Integer> {
       description = "Number of one delivery (default: all deliveries of the message).")
   private int seq;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     if (seq < 0) {
-      throw new ParameterException(
-          spec.commandLine(), "the number of a delivery must be positive: " + seq);
+      throw invalid("the number of a delivery must be positive: " + seq);
     }
     if (id.indexOf('@') >= 0) {
       return find();
     }
-    WhyResponse response;
-    try (AdminClient client = options.client()) {
-      response =
-          client.why(WhyRequest.newBuilder().setId(id).setSeq(seq).build(), options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      print(response, out);
-    }
+    WhyResponse response =
+        rpc(QueueAdminGrpc.getWhyMethod(), WhyRequest.newBuilder().setId(id).setSeq(seq).build());
+    output(response, out -> print(response, out));
     return 0;
   }
 
   /** Lists the messages to an address. */
   private int find() throws AdminException {
     if (seq > 0) {
-      throw new ParameterException(spec.commandLine(), "SEQ needs the id of a message");
+      throw invalid("SEQ needs the id of a message");
     }
-    FindDeliveriesResponse response;
-    try (AdminClient client = options.client()) {
-      response =
-          client.findDeliveries(
-              FindDeliveriesRequest.newBuilder().setRecipient(id).setLimit(FOUND_MAX).build(),
-              options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else if (response.getDeliveriesCount() > 0) {
-      ConsoleText.Table table =
-          new ConsoleText.Table("ID", "ACCEPTED", "FROM", "SUBJECT", "STATE", "LAST REPLY");
-      for (FoundDelivery delivery : response.getDeliveriesList()) {
-        table.row(
-            delivery.getId(),
-            ConsoleText.time(delivery.getAcceptedMillis()),
-            "<" + delivery.getSender() + ">",
-            delivery.getSubject(),
-            delivery.getState(),
-            delivery.getReply());
-      }
-      table.print(out);
-      if (response.getMore()) {
-        out.println("There are older messages.");
-      }
-    }
+    FindDeliveriesResponse response =
+        rpc(
+            QueueAdminGrpc.getFindDeliveriesMethod(),
+            FindDeliveriesRequest.newBuilder().setRecipient(id).setLimit(FOUND_MAX).build());
+    output(
+        response,
+        out -> {
+          if (response.getDeliveriesCount() > 0) {
+            ConsoleText.Table table =
+                new ConsoleText.Table("ID", "ACCEPTED", "FROM", "SUBJECT", "STATE", "LAST REPLY");
+            for (FoundDelivery delivery : response.getDeliveriesList()) {
+              table.row(
+                  delivery.getId(),
+                  ConsoleText.time(delivery.getAcceptedMillis()),
+                  "<" + delivery.getSender() + ">",
+                  delivery.getSubject(),
+                  delivery.getState(),
+                  delivery.getReply());
+            }
+            table.print(out);
+            if (response.getMore()) {
+              out.println("There are older messages.");
+            }
+          }
+        });
     if (response.getDeliveriesCount() == 0) {
-      spec.commandLine()
-          .getErr()
+      err()
           .println(
               ConsoleText.printable("no message to " + id + " found, or its record has expired"));
       return ExitStatus.FAILED;

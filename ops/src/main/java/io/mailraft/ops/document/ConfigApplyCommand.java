@@ -1,10 +1,9 @@
 package io.mailraft.ops.document;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -16,10 +15,8 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Replaces the cluster document. */
 @Command(
@@ -32,10 +29,8 @@ import picocli.CommandLine.Spec;
           + " nothing.",
       "Exit status: 0; 1 if the cluster has another version, if a removed zone still has mail, or if"
           + " the change needs --force; 2 if the document is invalid; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class ConfigApplyCommand implements Callable<Integer> {
+    })
+final class ConfigApplyCommand extends AdminCommand implements Callable<Integer> {
   /** More than a node accepts, so that the node can report its limit. */
   private static final int TEXT_BYTES_MAX = 8 << 20;
 
@@ -49,7 +44,6 @@ final class ConfigApplyCommand implements Callable<Integer> {
   private String file = STDIN;
 
   @Mixin private DocumentChangeOptions change = new DocumentChangeOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException {
@@ -57,9 +51,7 @@ final class ConfigApplyCommand implements Callable<Integer> {
         ApplyDocumentRequest.newBuilder()
             .setYaml(read())
             .setName(file.equals(STDIN) ? "stdin" : file);
-    try (AdminClient client = change.server().client()) {
-      return change.apply(client, request, "", spec);
-    }
+    return change.apply(this, request, "");
   }
 
   private String read() {
@@ -82,9 +74,6 @@ final class ConfigApplyCommand implements Callable<Integer> {
   }
 
   private ParameterException invalidFile(String problem, IOException cause) {
-    return new ParameterException(
-        spec.commandLine(),
-        ConsoleText.printable(file) + ": " + ConsoleText.printable(problem),
-        cause);
+    return invalid(ConsoleText.printable(file) + ": " + ConsoleText.printable(problem), cause);
   }
 }

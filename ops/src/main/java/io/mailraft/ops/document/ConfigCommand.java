@@ -1,14 +1,11 @@
 package io.mailraft.ops.document;
 
-import io.mailraft.ops.command.VersionProvider;
 import picocli.CommandLine.Command;
 
 /** Commands for the cluster document. */
 @Command(
     name = "config",
     description = "Shows and replaces the cluster document: zones, pools, throttles.",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ConfigApplyCommand.class,

@@ -1,8 +1,8 @@
 package io.mailraft.ops.document;
 
+import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.VersionProvider;
 import io.mailraft.ops.migration.ImportedSettings;
 import io.mailraft.ops.migration.PostfixImport;
 import io.mailraft.ops.migration.ZoneMtaImport;
@@ -14,10 +14,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Converts the settings of other mail servers. */
 @Command(
@@ -28,20 +26,12 @@ import picocli.CommandLine.Spec;
       "Example: mailraft config import postfix /etc/postfix --output-dir new",
       "Exit status: 0; 1 if a file cannot be read or written."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
-final class ConfigImportCommand {
+final class ConfigImportCommand extends BaseCommand {
   private static final String NODE_FILE = "mailraft.yaml";
   private static final String CLUSTER_FILE = "cluster.yaml";
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-
-  @Command(
-      name = "postfix",
-      description = "Converts main.cf, master.cf and their tables.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+  @Command(name = "postfix", description = "Converts main.cf, master.cf and their tables.")
   int postfix(
       @Parameters(paramLabel = "DIR", description = "Directory with main.cf, or a copy of it.")
           Path directory,
@@ -55,9 +45,7 @@ final class ConfigImportCommand {
 
   @Command(
       name = "zonemta",
-      description = "Converts a configuration in TOML or JSON, with all files that it includes.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      description = "Converts a configuration in TOML or JSON, with all files that it includes.")
   int zonemta(
       @Parameters(paramLabel = "DIR", description = "Directory with zonemta.toml or default.json.")
           Path directory,
@@ -76,7 +64,7 @@ final class ConfigImportCommand {
   }
 
   private int run(Path directory, Optional<Path> output, Reader reader) {
-    PrintWriter out = spec.commandLine().getOut();
+    PrintWriter out = out();
     try {
       ImportedSettings settings = reader.read(directory);
       if (output.isPresent()) {
@@ -97,7 +85,7 @@ final class ConfigImportCommand {
       list(out, "Settings without a counterpart:", settings.missing());
       return 0;
     } catch (IOException e) {
-      spec.commandLine().getErr().println("mailraft: " + ConsoleText.printable(text(e)));
+      err().println("mailraft: " + ConsoleText.printable(text(e)));
       return ExitStatus.FAILED;
     }
   }

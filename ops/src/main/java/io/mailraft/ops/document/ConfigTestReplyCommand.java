@@ -1,25 +1,17 @@
 package io.mailraft.ops.document;
 
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.TestReplyRequest;
 import io.mailraft.api.admin.TestReplyResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Shows what the rules for refusals say about a reply. */
 @Command(
@@ -28,10 +20,8 @@ import picocli.CommandLine.Spec;
       "Prints the category and the action for a reply of a receiver, and the rule that decided.",
       "Example: mailraft config test-reply '552 5.2.2 Mailbox full' --host mx1.example.net",
       "Exit status: 0; 2 if the reply or the file is invalid; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class ConfigTestReplyCommand implements Callable<Integer> {
+    })
+final class ConfigTestReplyCommand extends AdminCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "REPLY",
@@ -65,9 +55,6 @@ final class ConfigTestReplyCommand implements Callable<Integer> {
       description = "Cluster document whose rules are tried (default: the current one).")
   private Optional<Path> file = Optional.empty();
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     TestReplyRequest request =
@@ -76,30 +63,17 @@ final class ConfigTestReplyCommand implements Callable<Integer> {
             .setHost(host)
             .setRecipient(recipient)
             .setSender(sender)
-            .setYaml(file.map(this::read).orElse(""))
+            .setYaml(file.map(this::readText).orElse(""))
             .build();
-    TestReplyResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.testReply(request, options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      out.println("category: " + response.getCategory());
-      out.println("action:   " + response.getAction());
-      out.println(ConsoleText.printable("rule:     " + response.getRule()));
-      out.println(ConsoleText.printable("text:     " + response.getText()));
-    }
+    TestReplyResponse response = rpc(DiagnosticsGrpc.getTestReplyMethod(), request);
+    output(
+        response,
+        out -> {
+          out.println("category: " + response.getCategory());
+          out.println("action:   " + response.getAction());
+          out.println(ConsoleText.printable("rule:     " + response.getRule()));
+          out.println(ConsoleText.printable("text:     " + response.getText()));
+        });
     return 0;
-  }
-
-  private String read(Path path) {
-    try {
-      return Files.readString(path);
-    } catch (IOException e) {
-      throw new ParameterException(
-          spec.commandLine(), "cannot read " + path + ": " + e.getMessage(), e);
-    }
   }
 }

@@ -1,15 +1,14 @@
 package io.mailraft.ops.document;
 
 import com.google.protobuf.ByteString;
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.RewrittenAddress;
 import io.mailraft.api.admin.RewrittenRecipient;
 import io.mailraft.api.admin.TestRewritingRequest;
 import io.mailraft.api.admin.TestRewritingResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -18,12 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Shows what the rules that rewrite mail do to an address or a message. */
 @Command(
@@ -36,10 +31,8 @@ import picocli.CommandLine.Spec;
           + " bob@example.org",
       "Exit status: 0; 2 if an address, the message or the document is invalid; 3 if the node cannot"
           + " be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class ConfigTestRewritingCommand implements Callable<Integer> {
+    })
+final class ConfigTestRewritingCommand extends AdminCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       arity = "0..1",
@@ -80,14 +73,10 @@ final class ConfigTestRewritingCommand implements Callable<Integer> {
       description = "Cluster document whose rules are tried (default: the current one).")
   private Optional<Path> file = Optional.empty();
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     if (address.isPresent() == message.isPresent()) {
-      throw new ParameterException(
-          spec.commandLine(), "give either an address, or --message with --from and --to");
+      throw invalid("give either an address, or --message with --from and --to");
     }
     TestRewritingRequest request =
         TestRewritingRequest.newBuilder()
@@ -98,18 +87,16 @@ final class ConfigTestRewritingCommand implements Callable<Integer> {
             .addAllRecipients(recipients)
             .setAccount(account)
             .build();
-    TestRewritingResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.testRewriting(request, options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else if (address.isPresent()) {
-      address(out, response);
-    } else {
-      message(out, response);
-    }
+    TestRewritingResponse response = rpc(DiagnosticsGrpc.getTestRewritingMethod(), request);
+    output(
+        response,
+        out -> {
+          if (address.isPresent()) {
+            address(out, response);
+          } else {
+            message(out, response);
+          }
+        });
     return 0;
   }
 
@@ -142,8 +129,7 @@ final class ConfigTestRewritingCommand implements Callable<Integer> {
     try {
       return ByteString.copyFrom(Files.readAllBytes(path));
     } catch (IOException e) {
-      throw new ParameterException(
-          spec.commandLine(), "cannot read " + path + ": " + e.getMessage(), e);
+      throw invalid("cannot read " + path + ": " + e.getMessage(), e);
     }
   }
 }

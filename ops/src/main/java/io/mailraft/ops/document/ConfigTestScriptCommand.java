@@ -1,27 +1,19 @@
 package io.mailraft.ops.document;
 
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.FunctionDecision;
 import io.mailraft.api.admin.TestScriptRequest;
 import io.mailraft.api.admin.TestScriptResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Runs a script for one message, without sending it. */
 @Command(
@@ -31,10 +23,8 @@ import picocli.CommandLine.Spec;
           + " message. Nothing is sent.",
       "Example: mailraft config test-script policy.js --message mail.eml --to ada@example.net",
       "Exit status: 0; 2 if the script or the message is invalid; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class ConfigTestScriptCommand implements Callable<Integer> {
+    })
+final class ConfigTestScriptCommand extends AdminCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "SCRIPT", description = "File with the JavaScript code.")
   private Path script = Path.of("");
 
@@ -72,59 +62,45 @@ final class ConfigTestScriptCommand implements Callable<Integer> {
       description = "Address of the client (default: ${DEFAULT-VALUE}).")
   private String address = "";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     TestScriptRequest request =
         TestScriptRequest.newBuilder()
             .setName(script.toString())
-            .setCode(read(script))
+            .setCode(readText(script))
             .setSender(from)
             .addAllRecipients(to)
             .setAccount(account)
             .setAddress(address)
             .setHeaders(
                 message
-                    .map(file -> headers(read(file)))
+                    .map(file -> headers(readText(file)))
                     .orElseGet(
                         () ->
                             "From: <%s>\nTo: <%s>\nSubject: Test\nMIME-Version: 1.0\n"
                                 .formatted(from, to.getFirst())))
             .build();
-    TestScriptResponse response;
-    try (AdminClient client = options.client()) {
-      response = client.testScript(request, options.timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-      return 0;
-    }
-    for (FunctionDecision decision : response.getDecisionsList()) {
-      out.println(ConsoleText.printable(decision.getFunction() + ": " + decision.getDecision()));
-    }
-    out.println();
-    out.println(ConsoleText.printable("sender:     " + response.getSender()));
-    out.println(
-        ConsoleText.printable("recipients: " + String.join(", ", response.getRecipientsList())));
-    out.println();
-    response.getHeaders().lines().map(ConsoleText::printable).forEach(out::println);
+    TestScriptResponse response = rpc(DiagnosticsGrpc.getTestScriptMethod(), request);
+    output(
+        response,
+        out -> {
+          for (FunctionDecision decision : response.getDecisionsList()) {
+            out.println(
+                ConsoleText.printable(decision.getFunction() + ": " + decision.getDecision()));
+          }
+          out.println();
+          out.println(ConsoleText.printable("sender:     " + response.getSender()));
+          out.println(
+              ConsoleText.printable(
+                  "recipients: " + String.join(", ", response.getRecipientsList())));
+          out.println();
+          response.getHeaders().lines().map(ConsoleText::printable).forEach(out::println);
+        });
     return 0;
   }
 
   /** Returns the header section of a message. */
   private static String headers(String content) {
     return content.replace("\r\n", "\n").split("\n\n", 2)[0];
-  }
-
-  private String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new ParameterException(
-          spec.commandLine(), "cannot read " + file + ": " + e.getMessage(), e);
-    }
   }
 }

@@ -2,20 +2,18 @@ package io.mailraft.ops.document;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** Options of the commands that replace the cluster document, and their execution. */
 final class DocumentChangeOptions {
@@ -61,26 +59,17 @@ final class DocumentChangeOptions {
       description = "Author, stored in the history (default: USER@HOST).")
   private Optional<String> author = Optional.empty();
 
-  @Mixin private ServerOptions server = new ServerOptions();
-
-  ServerOptions server() {
-    return server;
-  }
-
   /**
    * Sends a document to a node and prints the result.
    *
    * @param request the document; options are added here
    * @return the exit status
    */
-  int apply(
-      AdminClient client,
-      ApplyDocumentRequest.Builder request,
-      String defaultComment,
-      CommandSpec command)
+  int apply(AdminCommand command, ApplyDocumentRequest.Builder request, String defaultComment)
       throws AdminException {
     ApplyDocumentResponse response =
-        client.applyDocument(
+        command.rpc(
+            DocumentsGrpc.getApplyDocumentMethod(),
             request
                 .setDryRun(dryRun)
                 .setForce(force)
@@ -88,21 +77,15 @@ final class DocumentChangeOptions {
                 .putAllReroutes(reroutes(command))
                 .setComment(comment.orElse(defaultComment))
                 .setAuthor(author.orElseGet(CurrentUser::name))
-                .build(),
-            server.timeout());
-    PrintWriter out = command.commandLine().getOut();
-    if (server.json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      print(response, out);
-    }
+                .build());
+    command.output(response, out -> print(response, out));
     return 0;
   }
 
   /** Checks the number of a version. */
-  static long version(long number, CommandSpec command) {
+  static long version(long number, BaseCommand command) {
     if (number < 1) {
-      throw new ParameterException(command.commandLine(), "versions start at 1: " + number);
+      throw command.invalid("versions start at 1: " + number);
     }
     return number;
   }
@@ -143,22 +126,20 @@ final class DocumentChangeOptions {
     }
   }
 
-  private Map<String, String> reroutes(CommandSpec command) {
+  private Map<String, String> reroutes(BaseCommand command) {
     Map<String, String> zones = new LinkedHashMap<>();
     for (String reroute : reroutes) {
       int equals = reroute.indexOf('=');
       String old = equals < 0 ? ALL : reroute.substring(0, equals);
       String zone = reroute.substring(equals + 1);
       if (old.isEmpty() || zone.isEmpty()) {
-        throw new ParameterException(
-            command.commandLine(),
+        throw command.invalid(
             "'"
                 + ConsoleText.printable(reroute)
                 + "' is not ZONE or OLD=ZONE, like bulk or news=bulk");
       }
       if (zones.put(old, zone) != null) {
-        throw new ParameterException(
-            command.commandLine(),
+        throw command.invalid(
             "--reroute-to is given twice for "
                 + (old.equals(ALL) ? "all removed zones" : "zone " + ConsoleText.printable(old)));
       }

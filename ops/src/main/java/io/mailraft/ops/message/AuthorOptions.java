@@ -1,9 +1,7 @@
 package io.mailraft.ops.message;
 
 import io.mailraft.api.client.CurrentUser;
-import io.mailraft.ops.command.ServerOptions;
 import java.util.Optional;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -27,8 +25,6 @@ public final class AuthorOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
-  @Mixin private ServerOptions server = new ServerOptions();
-
   /**
    * Returns the reason.
    *
@@ -48,9 +44,5 @@ public final class AuthorOptions {
 
   public String author() {
     return author.orElseGet(CurrentUser::name);
-  }
-
-  public ServerOptions server() {
-    return server;
   }
 }

@@ -3,12 +3,11 @@ package io.mailraft.ops.message;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.api.admin.Event;
 import io.mailraft.api.admin.ReadEventsRequest;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.PastTime;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.ConnectException;
@@ -24,11 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Prints events, or forwards them to an application under development. */
 @Command(
@@ -37,10 +32,8 @@ import picocli.CommandLine.Spec;
       "Prints the events of messages and of the cluster.",
       "Filters can be repeated. An event must match each filter by one of its values.",
       "Exit status: 0; 2 if a filter is invalid; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class EventsCommand implements Callable<Integer> {
+    })
+public final class EventsCommand extends AdminCommand implements Callable<Integer> {
   private static final Duration DEFAULT_AGE = Duration.ofHours(1);
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(20);
 
@@ -96,9 +89,6 @@ public final class EventsCommand implements Callable<Integer> {
               + " (default: a new one, which is shown).")
   private Optional<String> secret = Optional.empty();
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException, IOException {
     boolean endless = follow || target.isPresent();
@@ -115,15 +105,16 @@ public final class EventsCommand implements Callable<Integer> {
             .setFromMillis(start.map(Instant::toEpochMilli).orElse(0L))
             .setFollow(endless)
             .build();
-    PrintWriter out = spec.commandLine().getOut();
-    try (AdminClient client = options.client();
-        // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
-        HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+    PrintWriter out = out();
+    try (
+    // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       Optional<Forwarder> forwarder = target.map(url -> forwarder(url, http));
-      client.events(
+      client().stream(
+          WebhooksGrpc.getReadEventsMethod(),
           request,
           event -> {
-            out.println(options.json() ? event.getJson() : line(event));
+            out.println(json() ? event.getJson() : line(event));
             if (forwarder.isPresent()) {
               forwarder.get().forward(event);
             }
@@ -149,18 +140,17 @@ public final class EventsCommand implements Callable<Integer> {
     boolean web =
         "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
     if (!web || url.getHost() == null) {
-      throw new ParameterException(
-          spec.commandLine(), url + " is not an HTTP URL, like http://localhost:3000/mail-events");
+      throw invalid(url + " is not an HTTP URL, like http://localhost:3000/mail-events");
     }
     String text = secret.orElseGet(StandardWebhooks::newSecret);
     try {
       Forwarder forwarder = new Forwarder(url, StandardWebhooks.key(text), http);
       if (secret.isEmpty()) {
-        spec.commandLine().getErr().println("Signing secret of this run: " + text);
+        err().println("Signing secret of this run: " + text);
       }
       return forwarder;
     } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--secret: " + e.getMessage(), e);
+      throw invalid("--secret: " + e.getMessage(), e);
     }
   }
 
@@ -195,7 +185,7 @@ public final class EventsCommand implements Callable<Integer> {
                   StandardWebhooks.sign(List.of(key), id, seconds, body))
               .POST(HttpRequest.BodyPublishers.ofByteArray(body))
               .build();
-      PrintWriter err = spec.commandLine().getErr();
+      PrintWriter err = err();
       try {
         int status = http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
         err.println("  " + url + " has answered " + status);

@@ -1,30 +1,25 @@
 package io.mailraft.ops.message;
 
+import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ChangeMessageResponse;
+import io.mailraft.api.admin.ChangedDelivery;
 import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.ListOperationsRequest;
 import io.mailraft.api.admin.ListOperationsResponse;
-import io.mailraft.api.admin.MessageOrder;
-import io.mailraft.api.admin.OrderMessageRequest;
-import io.mailraft.api.admin.OrderMessageResponse;
-import io.mailraft.api.admin.OrderedDelivery;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.StopOperationRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Lists messages and changes their deliveries: by id, or by common filters. */
 @Command(
@@ -34,17 +29,13 @@ import picocli.CommandLine.Spec;
       "The commands accept the id of a message, or filters like --domain. With filters, they first"
           + " show what matches."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {MessageListCommand.class, MessageShowCommand.class})
-public final class MessageCommand {
+public final class MessageCommand extends AdminCommand {
   private static final String EXIT_STATUS =
       "Exit status: 0 if all deliveries were changed; 1 if none matches, or if a delivery was not"
           + " changed because an attempt is in progress or it has ended; 2 if the command line is"
           + " wrong; 3 if the node cannot be reached.";
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   private MessageCommand() {}
 
@@ -76,11 +67,9 @@ public final class MessageCommand {
         "Stops further attempts until the deliveries are released. An attempt in progress is"
             + " completed.",
         EXIT_STATUS
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int hold(@Mixin Target target) throws AdminException, InterruptedException {
-    return operation(MessageOrder.MESSAGE_HOLD, operation("hold"), target, false);
+    return apply(operation("hold"), target, false);
   }
 
   @Command(
@@ -89,11 +78,9 @@ public final class MessageCommand {
         "Releases held deliveries. They are attempted at once. Without filters, releases all held"
             + " mail.",
         EXIT_STATUS
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int release(@Mixin Target target) throws AdminException, InterruptedException {
-    return operation(MessageOrder.MESSAGE_RESUME, operation("release"), target, false);
+    return apply(operation("release"), target, false);
   }
 
   @Command(
@@ -103,9 +90,7 @@ public final class MessageCommand {
             + " --notify. An attempt in progress is completed.",
         "With --tag, also lists who has already received the message.",
         EXIT_STATUS
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int cancel(
       @Mixin Target target,
       @Option(
@@ -117,24 +102,18 @@ public final class MessageCommand {
               description = "Lists all recipients that have already received the message.")
           boolean delivered)
       throws AdminException, InterruptedException {
-    return operation(
-        notify ? MessageOrder.MESSAGE_CANCEL_AND_NOTIFY : MessageOrder.MESSAGE_CANCEL,
-        operation("cancel").setNotify(notify),
-        target,
-        delivered);
+    return apply(operation("cancel").setNotify(notify), target, delivered);
   }
 
   @Command(
       name = "retry",
       description = {
-        "Attempts deferred deliveries at once, without waiting for their next retry. For a message"
-            + " id, also held ones. Without filters, retries all deferred mail.",
+        "Attempts deferred deliveries at once, without waiting for their next retry. Held and scheduled"
+            + " mail keeps its state. Without filters, retries all deferred mail.",
         EXIT_STATUS
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int retry(@Mixin Target target) throws AdminException, InterruptedException {
-    return operation(MessageOrder.MESSAGE_SEND_NOW, operation("retry"), target, false);
+    return apply(operation("retry"), target, false);
   }
 
   @Command(
@@ -143,9 +122,7 @@ public final class MessageCommand {
         "Moves deliveries to another zone. Deferred ones are attempted from there at once, held ones"
             + " stay held.",
         EXIT_STATUS
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int move(
       @Mixin Target target,
       @Option(names = "--to", paramLabel = "ZONE", required = true, description = "New zone.")
@@ -159,9 +136,7 @@ public final class MessageCommand {
       description = {
         "Returns mail to its senders, as if the receiver had refused it.",
         EXIT_STATUS
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int bounce(
       @Mixin Target target,
       @Option(
@@ -179,23 +154,20 @@ public final class MessageCommand {
   }
 
   /** Changes one message at once, or a selection in the background. */
-  private int operation(
-      MessageOrder single, CreateOperationRequest.Builder several, Target target, boolean delivered)
+  private int apply(CreateOperationRequest.Builder operation, Target target, boolean delivered)
       throws AdminException, InterruptedException {
     return target.id.isPresent() && target.filters.isEmpty() && !target.confirmation.dryRun()
-        ? orderMessage(single, target.id.get(), target)
-        : select(several, target, delivered);
+        ? changeMessage(operation, target.id.get(), target)
+        : select(operation, target, delivered);
   }
 
   private int select(CreateOperationRequest.Builder operation, Target target, boolean delivered)
       throws AdminException, InterruptedException {
     if (target.id.isPresent() && !target.filters.isEmpty()) {
-      throw new ParameterException(
-          spec.commandLine(), "give either the id of a message or filters, not both");
+      throw invalid("give either the id of a message or filters, not both");
     }
     if (target.seq != 0) {
-      throw new ParameterException(
-          spec.commandLine(), "SEQ is only possible to hold, release, retry or cancel a message");
+      throw invalid("SEQ is only possible to hold, release, retry or cancel a message");
     }
     Selection selection =
         target
@@ -206,59 +178,52 @@ public final class MessageCommand {
         .setSelection(selection)
         .setAuthor(target.options.author())
         .setReason(target.options.reason(target.confirmation.dryRun()));
-    return new OperationDialog(
-            operation.build(), target.confirmation, target.options.server(), spec)
-        .run(delivered);
+    return new OperationDialog(operation.build(), target.confirmation, this).run(delivered);
   }
 
-  private int orderMessage(MessageOrder operation, String id, Target target) throws AdminException {
+  private int changeMessage(CreateOperationRequest.Builder operation, String id, Target target)
+      throws AdminException {
     if (target.seq < 0) {
-      throw new ParameterException(
-          spec.commandLine(), "the number of a delivery must be positive: " + target.seq);
+      throw invalid("the number of a delivery must be positive: " + target.seq);
     }
-    AuthorOptions options = target.options;
-    OrderMessageRequest request =
-        OrderMessageRequest.newBuilder()
-            .setOrder(operation)
+    ChangeMessageRequest request =
+        ChangeMessageRequest.newBuilder()
+            .setAction(operation.getAction())
+            .setNotify(operation.getNotify())
             .setId(id)
             .setSeq(target.seq)
-            .setAuthor(options.author())
-            .setReason(options.reason())
+            .setAuthor(target.options.author())
+            .setReason(target.options.reason())
             .build();
-    OrderMessageResponse response;
-    try (AdminClient client = options.server().client()) {
-      response = client.orderMessage(request, options.server().timeout());
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.server().json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      print(response, out);
-    }
-    boolean all = response.getClaimed() + response.getEnded() + response.getOther() == 0;
-    return all ? 0 : ExitStatus.FAILED;
+    ChangeMessageResponse response = rpc(QueueAdminGrpc.getChangeMessageMethod(), request);
+    output(response, out -> print(response, out));
+    return response.getUnchanged() == 0 ? 0 : ExitStatus.FAILED;
   }
 
-  private static void print(OrderMessageResponse response, PrintWriter out) {
+  private static void print(ChangeMessageResponse response, PrintWriter out) {
     ConsoleText.Table table = new ConsoleText.Table("SEQ", "RECIPIENT", "RESULT", "STATE");
-    for (OrderedDelivery delivery : response.getDeliveriesList()) {
+    for (ChangedDelivery delivery : response.getDeliveriesList()) {
       table.row(
           delivery.getSeq(),
           delivery.getRecipient(),
           switch (delivery.getResult()) {
-            case "obeyed" -> "changed";
+            case "done" -> "changed";
             case "claimed" -> "unchanged: a node has claimed it for an attempt";
             case "ended" -> "unchanged: the delivery has ended";
+            case "held" -> "unchanged: it is held";
+            case "scheduled" -> "unchanged: it waits for the time that its sender has set";
             default -> "unchanged: not possible in this state";
           },
           delivery.getState());
     }
     table.print(out);
-    int all =
-        response.getObeyed() + response.getClaimed() + response.getEnded() + response.getOther();
+    int all = response.getChanged() + response.getUnchanged();
     out.println(
         "%d of %d deliveries of %s changed"
-            .formatted(response.getObeyed(), all, ConsoleText.printable(response.getId())));
+            .formatted(response.getChanged(), all, ConsoleText.printable(response.getId())));
+    if (!response.getNotice().isEmpty()) {
+      out.println(ConsoleText.printable(response.getNotice()));
+    }
   }
 
   @Command(
@@ -266,39 +231,33 @@ public final class MessageCommand {
       description = {
         "Lists the operations with filters of the last seven days, newest first.",
         "Exit status: 0; 1 if there are none, 3 if the node cannot be reached."
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int operations(@Mixin ServerOptions options) throws AdminException {
-    ListOperationsResponse response;
-    try (AdminClient client = options.client()) {
-      response =
-          client.queue(
-              options.timeout(),
-              queue -> queue.listOperations(ListOperationsRequest.getDefaultInstance()));
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-    } else if (response.getOperationsCount() == 0) {
-      out.println("No operations.");
-    } else {
-      ConsoleText.Table table =
-          new ConsoleText.Table(
-              "ID", "CREATED", "ACTION", "STATE", "MATCHING", "CHANGED", "AUTHOR", "REASON");
-      for (QueueOperation operation : response.getOperationsList()) {
-        table.row(
-            operation.getId(),
-            ConsoleText.time(operation.getCreatedMillis()),
-            operation.getRequest().getAction(),
-            operation.getState(),
-            operation.getMatching(),
-            operation.getChanged(),
-            operation.getRequest().getAuthor(),
-            operation.getRequest().getReason());
-      }
-      table.print(out);
-    }
+      })
+  int operations() throws AdminException {
+    ListOperationsResponse response =
+        rpc(QueueAdminGrpc.getListOperationsMethod(), ListOperationsRequest.getDefaultInstance());
+    output(
+        response,
+        out -> {
+          if (response.getOperationsCount() == 0) {
+            out.println("No operations.");
+          } else {
+            ConsoleText.Table table =
+                new ConsoleText.Table(
+                    "ID", "CREATED", "ACTION", "STATE", "MATCHING", "CHANGED", "AUTHOR", "REASON");
+            for (QueueOperation operation : response.getOperationsList()) {
+              table.row(
+                  operation.getId(),
+                  ConsoleText.time(operation.getCreatedMillis()),
+                  operation.getRequest().getAction(),
+                  operation.getState(),
+                  operation.getMatching(),
+                  operation.getChanged(),
+                  operation.getRequest().getAuthor(),
+                  operation.getRequest().getReason());
+            }
+            table.print(out);
+          }
+        });
     return response.getOperationsCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 
@@ -307,26 +266,19 @@ public final class MessageCommand {
       description = {
         "Stops an operation that \"message operations\" lists. Deliveries that it has changed stay changed.",
         "Exit status: 0; 1 if the operation is unknown or has ended, 3 if the node cannot be reached."
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int stop(
-      @Parameters(paramLabel = "OPERATION", description = "Id of the operation.") String id,
-      @Mixin ServerOptions options)
+      })
+  int stop(@Parameters(paramLabel = "OPERATION", description = "Id of the operation.") String id)
       throws AdminException {
-    QueueOperation operation;
-    try (AdminClient client = options.client()) {
-      operation =
-          client.queue(
-              options.timeout(),
-              queue -> queue.stopOperation(StopOperationRequest.newBuilder().setId(id).build()));
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    out.println(
-        options.json()
-            ? ConsoleText.json(operation)
-            : "Operation %s stopped; %,d deliveries were changed"
-                .formatted(ConsoleText.printable(operation.getId()), operation.getChanged()));
+    QueueOperation operation =
+        rpc(
+            QueueAdminGrpc.getStopOperationMethod(),
+            StopOperationRequest.newBuilder().setId(id).build());
+    output(
+        operation,
+        out ->
+            out.println(
+                "Operation %s stopped; %,d deliveries were changed"
+                    .formatted(ConsoleText.printable(operation.getId()), operation.getChanged())));
     return 0;
   }
 }

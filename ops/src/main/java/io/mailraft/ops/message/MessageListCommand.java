@@ -2,22 +2,18 @@ package io.mailraft.ops.message;
 
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.SelectedDelivery;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
 import io.mailraft.ops.command.Terminal;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Lists deliveries that match the common filters. */
 @Command(
@@ -27,10 +23,8 @@ import picocli.CommandLine.Spec;
           + " or cancelled, lists ended ones.",
       "Exit status: 0; 1 if none matches, 2 if the command line is wrong, 3 if the node cannot be"
           + " reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class MessageListCommand implements Callable<Integer> {
+    })
+final class MessageListCommand extends AdminCommand implements Callable<Integer> {
   private static final int PAGE_MAX = 1_000;
 
   @Mixin private SelectionOptions filters = new SelectionOptions();
@@ -42,17 +36,14 @@ final class MessageListCommand implements Callable<Integer> {
       description = "Maximum number of deliveries (default: ${DEFAULT-VALUE}).")
   private int limit = 50;
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException {
     if (limit < 1) {
-      throw new ParameterException(spec.commandLine(), "--limit must be positive: " + limit);
+      throw invalid("--limit must be positive: " + limit);
     }
     ListDeliveriesResponse.Builder all = ListDeliveriesResponse.newBuilder();
-    Terminal terminal = Terminal.open(spec.commandLine().getErr());
-    try (AdminClient client = options.client()) {
+    Terminal terminal = Terminal.open(err());
+    try {
       do {
         ListDeliveriesRequest request =
             ListDeliveriesRequest.newBuilder()
@@ -60,8 +51,7 @@ final class MessageListCommand implements Callable<Integer> {
                 .setCursor(all.getNext())
                 .setLimit(Math.min(PAGE_MAX, limit - all.getDeliveriesCount()))
                 .build();
-        ListDeliveriesResponse page =
-            client.queue(options.timeout(), queue -> queue.listDeliveries(request));
+        ListDeliveriesResponse page = rpc(QueueAdminGrpc.getListDeliveriesMethod(), request);
         all.addAllDeliveries(page.getDeliveriesList()).setNext(page.getNext());
         terminal.progress("Searching, found", all.getDeliveriesCount(), 0);
       } while (!all.getNext().isEmpty() && all.getDeliveriesCount() < limit);
@@ -69,14 +59,15 @@ final class MessageListCommand implements Callable<Integer> {
     } finally {
       terminal.clear();
     }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(all));
-    } else if (all.getDeliveriesCount() == 0) {
-      out.println("No deliveries match.");
-    } else {
-      print(all.build(), out);
-    }
+    output(
+        all,
+        out -> {
+          if (all.getDeliveriesCount() == 0) {
+            out.println("No deliveries match.");
+          } else {
+            print(all.build(), out);
+          }
+        });
     return all.getDeliveriesCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 

@@ -3,14 +3,14 @@ package io.mailraft.ops.message;
 import io.mailraft.api.admin.Event;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.ReadEventsRequest;
 import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.Selection;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -18,10 +18,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Shows a message, its deliveries and its timeline. */
 @Command(
@@ -31,10 +28,8 @@ import picocli.CommandLine.Spec;
           + " a delivery waits for.",
       "Exit status: 0; 1 if there is no such message, 2 if the id is invalid, 3 if the node cannot"
           + " be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-final class MessageShowCommand implements Callable<Integer> {
+    })
+final class MessageShowCommand extends AdminCommand implements Callable<Integer> {
   private static final List<String> ALL_STATES =
       List.of(
           "queued", "claimed", "deferred", "held", "delivered", "bounced", "expired", "cancelled");
@@ -45,28 +40,22 @@ final class MessageShowCommand implements Callable<Integer> {
   @Parameters(paramLabel = "ID", description = "The message's id, 18 hex digits.")
   private String id = "";
 
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   @Override
   public Integer call() throws AdminException, IOException {
-    ListDeliveriesResponse deliveries;
     List<Event> events = new ArrayList<>();
-    try (AdminClient client = options.client()) {
-      client.events(ReadEventsRequest.newBuilder().setMessage(id).build(), events::add);
-      deliveries =
-          client.queue(
-              options.timeout(),
-              queue ->
-                  queue.listDeliveries(
-                      ListDeliveriesRequest.newBuilder()
-                          .setSelection(
-                              Selection.newBuilder().addMessages(id).addAllStates(ALL_STATES))
-                          .setLimit(SHOWN_MAX)
-                          .build()));
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
+    client().stream(
+        WebhooksGrpc.getReadEventsMethod(),
+        ReadEventsRequest.newBuilder().setMessage(id).build(),
+        events::add);
+    ListDeliveriesResponse deliveries =
+        rpc(
+            QueueAdminGrpc.getListDeliveriesMethod(),
+            ListDeliveriesRequest.newBuilder()
+                .setSelection(Selection.newBuilder().addMessages(id).addAllStates(ALL_STATES))
+                .setLimit(SHOWN_MAX)
+                .build());
+    PrintWriter out = out();
+    if (json()) {
       out.println(json(deliveries, events));
     } else {
       print(deliveries, events, out);

@@ -4,25 +4,23 @@ import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.GetOperationRequest;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.QueueRow;
 import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.StopOperationRequest;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
 import io.mailraft.ops.command.Terminal;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Operation on several deliveries: shows their numbers, asks for a confirmation, and shows the
@@ -34,25 +32,20 @@ final class OperationDialog {
 
   private final CreateOperationRequest request;
   private final ConfirmationOptions confirmation;
-  private final ServerOptions options;
-  private final CommandSpec spec;
+  private final AdminCommand command;
   private final Terminal terminal;
   private final PrintWriter out;
 
   /**
-   * @param request operation without author, reason and state
+   * @param request complete request, which does not run yet
    */
   OperationDialog(
-      CreateOperationRequest request,
-      ConfirmationOptions confirmation,
-      ServerOptions options,
-      CommandSpec spec) {
+      CreateOperationRequest request, ConfirmationOptions confirmation, AdminCommand command) {
     this.request = request;
     this.confirmation = confirmation;
-    this.options = options;
-    this.spec = spec;
-    this.terminal = Terminal.open(spec.commandLine().getErr());
-    this.out = spec.commandLine().getOut();
+    this.command = command;
+    this.terminal = Terminal.open(command.err());
+    this.out = command.out();
   }
 
   /**
@@ -61,26 +54,24 @@ final class OperationDialog {
    * @param allReceivers whether to list all recipients that already have the message
    */
   int run(boolean allReceivers) throws AdminException, InterruptedException {
-    try (AdminClient client = options.client()) {
+    try {
       QueueOperation counted =
-          await(client, client.queue(options.timeout(), queue -> queue.createOperation(request)));
+          await(command.rpc(QueueAdminGrpc.getCreateOperationMethod(), request));
       if (!counted.getState().equals("ready")) {
         return end(counted);
       }
-      if (!options.json()) {
+      if (!command.json()) {
         preview(counted);
         if (counted.getDelivered() > 0) {
-          listReceivers(client, counted.getDelivered(), allReceivers);
+          listReceivers(counted.getDelivered(), allReceivers);
         }
       }
       if (counted.getMatching() == 0 || confirmation.dryRun() || !isConfirmed(counted)) {
         QueueOperation stopped =
-            client.queue(
-                options.timeout(),
-                queue ->
-                    queue.stopOperation(
-                        StopOperationRequest.newBuilder().setId(counted.getId()).build()));
-        if (options.json()) {
+            command.rpc(
+                QueueAdminGrpc.getStopOperationMethod(),
+                StopOperationRequest.newBuilder().setId(counted.getId()).build());
+        if (command.json()) {
           print(stopped);
         }
         if (counted.getMatching() == 0) {
@@ -89,12 +80,10 @@ final class OperationDialog {
         return confirmation.dryRun() ? 0 : refuse();
       }
       QueueOperation running =
-          client.queue(
-              options.timeout(),
-              queue ->
-                  queue.runOperation(
-                      RunOperationRequest.newBuilder().setId(counted.getId()).build()));
-      return end(awaitEnd(client, running));
+          command.rpc(
+              QueueAdminGrpc.getRunOperationMethod(),
+              RunOperationRequest.newBuilder().setId(counted.getId()).build());
+      return end(awaitEnd(running));
     } finally {
       terminal.clear();
     }
@@ -105,28 +94,26 @@ final class OperationDialog {
         || operation.getMatching() == 1
         || terminal.confirms(
             "%s %,d deliveries?"
-                .formatted(capitalized(request.getAction()), operation.getMatching()));
+                .formatted(ConsoleText.capitalized(request.getAction()), operation.getMatching()));
   }
 
   private int refuse() {
     if (terminal.exists()) {
-      spec.commandLine().getErr().println("Nothing was changed.");
+      command.err().println("Nothing was changed.");
       return ExitStatus.FAILED;
     }
-    spec.commandLine()
-        .getErr()
-        .println("several deliveries match; to change them without a question, add --yes");
-    return spec.exitCodeOnInvalidInput();
+    command.err().println("several deliveries match; to change them without a question, add --yes");
+    return ExitStatus.USAGE;
   }
 
-  private QueueOperation awaitEnd(AdminClient client, QueueOperation running)
+  private QueueOperation awaitEnd(QueueOperation running)
       throws AdminException, InterruptedException {
     try {
-      return await(client, running);
+      return await(running);
     } catch (UnreachableException e) {
       terminal.clear();
-      spec.commandLine()
-          .getErr()
+      command
+          .err()
           .println(
               "operation %s continues in the background; see \"mailraft message operations\""
                   .formatted(running.getId()));
@@ -135,7 +122,7 @@ final class OperationDialog {
   }
 
   /** Shows the progress until the operation has been counted or has ended. */
-  private QueueOperation await(AdminClient client, QueueOperation operation)
+  private QueueOperation await(QueueOperation operation)
       throws AdminException, InterruptedException {
     QueueOperation current = operation;
     while (current.getState().equals("counting") || current.getState().equals("running")) {
@@ -146,11 +133,9 @@ final class OperationDialog {
       }
       TimeUnit.MILLISECONDS.sleep(200); // Interval of the progress.
       current =
-          client.queue(
-              options.timeout(),
-              queue ->
-                  queue.getOperation(
-                      GetOperationRequest.newBuilder().setId(operation.getId()).build()));
+          command.rpc(
+              QueueAdminGrpc.getGetOperationMethod(),
+              GetOperationRequest.newBuilder().setId(operation.getId()).build());
     }
     terminal.clear();
     return current;
@@ -169,6 +154,9 @@ final class OperationDialog {
       out.println(ConsoleText.printable("  zones:   " + largest(operation.getZonesList())));
       out.println(ConsoleText.printable("  domains: " + largest(operation.getDomainsList())));
     }
+    if (!operation.getNotice().isEmpty()) {
+      out.println(ConsoleText.printable(operation.getNotice()));
+    }
   }
 
   private static String largest(List<QueueRow> rows) {
@@ -178,7 +166,7 @@ final class OperationDialog {
   }
 
   /** Lists recipients that already have the message. */
-  private void listReceivers(AdminClient client, long count, boolean all) throws AdminException {
+  private void listReceivers(long count, boolean all) throws AdminException {
     out.println("%,d were delivered already, to:".formatted(count));
     Selection delivered =
         request.getSelection().toBuilder().clearStates().addStates("delivered").build();
@@ -189,8 +177,7 @@ final class OperationDialog {
     long shown = 0;
     do {
       ListDeliveriesRequest next = list.build();
-      ListDeliveriesResponse page =
-          client.queue(options.timeout(), queue -> queue.listDeliveries(next));
+      ListDeliveriesResponse page = command.rpc(QueueAdminGrpc.getListDeliveriesMethod(), next);
       for (SelectedDelivery delivery : page.getDeliveriesList()) {
         if (all || shown < RECEIVERS_SHOWN) {
           out.println("  " + ConsoleText.printable(delivery.getRecipient()));
@@ -205,7 +192,7 @@ final class OperationDialog {
   }
 
   private int end(QueueOperation operation) {
-    if (options.json()) {
+    if (command.json()) {
       print(operation);
     } else {
       out.println(ConsoleText.printable(result(operation)));
@@ -236,9 +223,5 @@ final class OperationDialog {
 
   private void print(QueueOperation operation) {
     out.println(ConsoleText.json(operation));
-  }
-
-  private static String capitalized(String word) {
-    return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
   }
 }

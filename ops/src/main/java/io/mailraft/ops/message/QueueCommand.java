@@ -1,16 +1,15 @@
 package io.mailraft.ops.message;
 
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.QueueRow;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
-import io.mailraft.ops.command.ServerOptions;
 import io.mailraft.ops.command.Terminal;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,9 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Shows the waiting mail by age, as qshape does. */
 @Command(
@@ -33,10 +30,8 @@ import picocli.CommandLine.Spec;
           + " zone, site, source or account. The columns are ages in minutes, as in qshape.",
       "Exit status: 0; 1 if nothing waits, 2 if the command line is wrong, 3 if the node cannot be"
           + " reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class QueueCommand implements Callable<Integer> {
+    })
+public final class QueueCommand extends AdminCommand implements Callable<Integer> {
   private static final List<String> AGES =
       List.of("5", "10", "20", "40", "80", "160", "320", "640", "1280", "1280+");
 
@@ -76,31 +71,29 @@ public final class QueueCommand implements Callable<Integer> {
   private int limit = 20;
 
   @Mixin private SelectionOptions filters = new SelectionOptions();
-  @Mixin private ServerOptions options = new ServerOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
   public Integer call() throws AdminException, InterruptedException {
-    SummarizeQueueResponse view;
-    try (AdminClient client = options.client()) {
-      view = view(client);
-    }
-    PrintWriter out = spec.commandLine().getOut();
+    SummarizeQueueResponse view = view();
     boolean counting = view.getAgesMillis() == 0;
-    if (options.json()) {
-      out.println(ConsoleText.json(view));
-    } else if (view.getRowsCount() > 0) {
-      print(view, out);
-      if (counting) {
-        out.println("Ages and reasons are still being counted; repeat the command in a moment.");
-      } else if (isOld(view)) {
-        out.println(
-            "%s counted %,d s ago; repeat the command in a moment."
-                .formatted(isExact() ? "Ages and reasons were" : "The deliveries were", age(view)));
-      }
-    } else {
-      out.println(emptyText(view));
-    }
+    output(
+        view,
+        out -> {
+          if (view.getRowsCount() > 0) {
+            print(view, out);
+            if (counting) {
+              out.println(
+                  "Ages and reasons are still being counted; repeat the command in a moment.");
+            } else if (isOld(view)) {
+              out.println(
+                  "%s counted %,d s ago; repeat the command in a moment."
+                      .formatted(
+                          isExact() ? "Ages and reasons were" : "The deliveries were", age(view)));
+            }
+          } else {
+            out.println(emptyText(view));
+          }
+        });
     return view.getRowsCount() > 0 ? 0 : ExitStatus.FAILED;
   }
 
@@ -130,15 +123,13 @@ public final class QueueCommand implements Callable<Integer> {
   }
 
   /** Requests the view until the node has counted the queue, or for a limited time. */
-  private SummarizeQueueResponse view(AdminClient client)
-      throws AdminException, InterruptedException {
+  private SummarizeQueueResponse view() throws AdminException, InterruptedException {
     SummarizeQueueRequest request = request();
-    Terminal terminal = Terminal.open(spec.commandLine().getErr());
+    Terminal terminal = Terminal.open(err());
     long start = System.nanoTime();
-    long timeout = (isExact() ? AGES_TIMEOUT : options.timeout()).toNanos();
+    long timeout = (isExact() ? AGES_TIMEOUT : timeout()).toNanos();
     while (true) {
-      SummarizeQueueResponse view =
-          client.queue(options.timeout(), queue -> queue.summarizeQueue(request));
+      SummarizeQueueResponse view = rpc(QueueAdminGrpc.getSummarizeQueueMethod(), request);
       long waited = System.nanoTime() - start;
       boolean counted =
           view.getAgesMillis() > 0

@@ -1,13 +1,15 @@
 package io.mailraft.ops.message;
 
-import io.mailraft.api.admin.ZoneOrder;
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.ResumeRequest;
+import io.mailraft.api.admin.ResumeResponse;
 import io.mailraft.api.client.AdminException;
-import io.mailraft.ops.command.VersionProvider;
+import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.ops.command.ConsoleText;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Continues the delivery of a zone, domain, site, source or account. */
 @Command(
@@ -17,15 +19,38 @@ import picocli.CommandLine.Spec;
       "For a site or source, this also ends automatic actions, such as a reduced rate.",
       "Exit status: 0 if the target is not suspended any more; 1 if there is no such zone or"
           + " source; 2 if the command line is wrong; 3 if the node cannot be reached."
-    },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class)
-public final class ResumeCommand implements Callable<Integer> {
-  @Mixin private SuspensionOptions options = new SuspensionOptions();
-  @Spec private CommandSpec spec = CommandSpec.create();
+    })
+public final class ResumeCommand extends AdminCommand implements Callable<Integer> {
+  @Mixin private SuspensionOptions target = new SuspensionOptions();
+  @Mixin private AuthorOptions author = new AuthorOptions();
 
   @Override
   public Integer call() throws AdminException {
-    return options.order(ZoneOrder.ZONE_RESUME, "", spec);
+    ResumeRequest request =
+        ResumeRequest.newBuilder()
+            .setTarget(target.target(this))
+            .setAuthor(author.author())
+            .setReason(author.reason())
+            .build();
+    ResumeResponse response = rpc(ClusterGrpc.getResumeMethod(), request);
+    String subject = SuspensionOptions.subject(request.getTarget());
+    output(response, out -> out.println(ConsoleText.printable(subject + result(response))));
+    return 0;
+  }
+
+  private static String result(ResumeResponse response) {
+    if (!response.getChanged()) {
+      return " was not suspended";
+    }
+    String ended =
+        response.getEndedList().stream()
+            .map(action -> SuspensionOptions.effect(action) + " (" + action.getSite() + ")")
+            .collect(Collectors.joining(", "));
+    if (!response.hasSuspension()) {
+      return ": ended automatic actions: " + ended;
+    }
+    return " resumed; it was suspended "
+        + SuspensionOptions.text(response.getSuspension())
+        + (ended.isEmpty() ? "" : "; also ended automatic actions: " + ended);
   }
 }

@@ -1,33 +1,23 @@
 package io.mailraft.ops.message;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.mailraft.api.admin.AutomaticAction;
-import io.mailraft.api.admin.OrderZoneRequest;
-import io.mailraft.api.admin.OrderZoneResponse;
 import io.mailraft.api.admin.Suspension;
-import io.mailraft.api.admin.ZoneOrder;
-import io.mailraft.api.client.AdminClient;
-import io.mailraft.api.client.AdminException;
+import io.mailraft.api.admin.Target;
+import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ExitStatus;
-import java.io.PrintWriter;
-import java.util.LinkedHashMap;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** Options of the commands that suspend and resume delivery, and their execution. */
+/** Options of the commands that suspend and resume delivery, and their texts. */
 public final class SuspensionOptions {
   @ArgGroup(heading = "Exactly one of these is required:%n")
-  private Target target = new Target();
+  private Choice choice = new Choice();
 
   /** What the command suspends or resumes. */
-  static final class Target {
+  static final class Choice {
     @Option(names = "--zone", paramLabel = "ZONE", description = "Mail of a zone.")
     private Optional<String> zone = Optional.empty();
 
@@ -55,89 +45,31 @@ public final class SuspensionOptions {
         paramLabel = "NAME",
         description = "Mail of an account; new mail gets 450.")
     private Optional<String> account = Optional.empty();
-
-    private Map<String, String> given() {
-      Map<String, String> given = new LinkedHashMap<>();
-      zone.ifPresent(name -> given.put("zone", name));
-      domain.ifPresent(name -> given.put("domain", name));
-      site.ifPresent(name -> given.put("site", name));
-      source.ifPresent(name -> given.put("source", name));
-      account.ifPresent(name -> given.put("account", name));
-      return given;
-    }
   }
-
-  @Mixin private AuthorOptions options = new AuthorOptions();
 
   /**
-   * Sends an order and prints the result. Returns the exit status.
+   * Returns the target.
    *
-   * @param duration time after which a suspension ends by itself; empty: never
+   * @throws ParameterException if no option names one
    */
-  int order(ZoneOrder order, String duration, CommandSpec spec) throws AdminException {
-    Map.Entry<String, String> given =
-        target.given().entrySet().stream()
-            .findFirst()
-            .orElseThrow(
-                () ->
-                    new ParameterException(
-                        spec.commandLine(),
-                        "one of --zone, --domain, --site, --source and --account is required"));
-    OrderZoneResponse response;
-    try (AdminClient client = options.server().client()) {
-      response =
-          client.orderZone(
-              OrderZoneRequest.newBuilder()
-                  .setOrder(order)
-                  .setKind(given.getKey())
-                  .setZone(given.getValue())
-                  .setDuration(duration)
-                  .setAuthor(options.author())
-                  .setReason(options.reason())
-                  .build(),
-              options.server().timeout());
+  Target target(BaseCommand command) {
+    Target.Builder target = Target.newBuilder();
+    choice.zone.ifPresent(target::setZone);
+    choice.domain.ifPresent(target::setDomain);
+    choice.site.ifPresent(target::setSite);
+    choice.source.ifPresent(target::setSource);
+    choice.account.ifPresent(target::setAccount);
+    if (target.getKindCase() == Target.KindCase.KIND_NOT_SET) {
+      throw command.invalid("one of --zone, --domain, --site, --source and --account is required");
     }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.server().json()) {
-      out.println(ConsoleText.json(response));
-    } else {
-      out.println(
-          ConsoleText.printable(text(order, given.getKey() + " " + given.getValue(), response)));
-    }
-    response
-        .getWarningsList()
-        .forEach(
-            warning ->
-                spec.commandLine().getErr().println(ConsoleText.printable("warning: " + warning)));
-    if (!duration.isEmpty() && !response.getChanged()) {
-      spec.commandLine().getErr().println("--for has no effect: resume it first, then suspend it");
-      return ExitStatus.FAILED;
-    }
-    return 0;
+    return target.build();
   }
 
-  private static String text(ZoneOrder order, String target, OrderZoneResponse response) {
-    String subject = target.substring(0, 1).toUpperCase(Locale.ROOT) + target.substring(1);
-    String suspension = response.hasSuspension() ? " " + text(response.getSuspension()) : "";
-    if (order == ZoneOrder.ZONE_SUSPEND) {
-      return subject
-          + (response.getChanged() ? " suspended" : " was already suspended")
-          + suspension;
-    }
-    if (!response.getChanged()) {
-      return subject + " was not suspended";
-    }
-    String ended =
-        response.getEndedList().stream()
-            .map(action -> effect(action) + " (" + action.getSite() + ")")
-            .collect(Collectors.joining(", "));
-    if (!response.hasSuspension()) {
-      return subject + ": ended automatic actions: " + ended;
-    }
-    return subject
-        + " resumed; it was suspended"
-        + suspension
-        + (ended.isEmpty() ? "" : "; also ended automatic actions: " + ended);
+  /** Returns a target as the subject of a sentence, like {@code Zone bulk}. */
+  static String subject(Target target) {
+    FieldDescriptor kind =
+        Target.getDescriptor().findFieldByNumber(target.getKindCase().getNumber());
+    return ConsoleText.capitalized(kind.getName()) + " " + target.getField(kind);
   }
 
   /** Describes what an automatic action does. */

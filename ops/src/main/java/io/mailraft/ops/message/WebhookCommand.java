@@ -1,6 +1,5 @@
 package io.mailraft.ops.message;
 
-import com.google.protobuf.MessageOrBuilder;
 import io.mailraft.api.admin.ListWebhooksRequest;
 import io.mailraft.api.admin.ListWebhooksResponse;
 import io.mailraft.api.admin.ReplayWebhookRequest;
@@ -10,24 +9,19 @@ import io.mailraft.api.admin.RetryWebhookResponse;
 import io.mailraft.api.admin.TestWebhookRequest;
 import io.mailraft.api.admin.TestWebhookResponse;
 import io.mailraft.api.admin.WebhookInfo;
-import io.mailraft.api.admin.WebhooksGrpc.WebhooksBlockingStub;
-import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.PastTime;
-import io.mailraft.ops.command.ServerOptions;
-import io.mailraft.ops.command.VersionProvider;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Lists, tests and controls webhooks. */
 @Command(
@@ -38,14 +32,10 @@ import picocli.CommandLine.Spec;
       "Exit status: 0; 1 if the webhook is unknown, or if the endpoint does not accept a test; 2 if"
           + " the input is invalid; 3 if the node cannot be reached."
     },
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     synopsisSubcommandLabel = "COMMAND")
-public final class WebhookCommand {
+public final class WebhookCommand extends AdminCommand {
   /** Longer than the timeout of any endpoint. */
   private static final Duration TEST_TIMEOUT_MIN = Duration.ofSeconds(60);
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   private WebhookCommand() {}
 
@@ -58,46 +48,18 @@ public final class WebhookCommand {
     private String text = "";
   }
 
-  /** Printer of a response as text. Returns the exit status. */
-  private interface Printer<T> {
-    int print(T response, PrintWriter out);
+  @Command(name = "list", description = "Shows the state of all webhooks.")
+  int list() throws AdminException {
+    ListWebhooksResponse response =
+        rpc(WebhooksGrpc.getListWebhooksMethod(), ListWebhooksRequest.getDefaultInstance());
+    output(response, out -> print(response, out));
+    return 0;
   }
 
-  private <T extends MessageOrBuilder> int call(
-      ServerOptions options,
-      Duration timeout,
-      Function<WebhooksBlockingStub, T> method,
-      Printer<T> text)
-      throws AdminException {
-    T response;
-    try (AdminClient client = options.client()) {
-      response = client.webhooks(timeout, method);
-    }
-    PrintWriter out = spec.commandLine().getOut();
-    if (options.json()) {
-      out.println(ConsoleText.json(response));
-      return text.print(response, new PrintWriter(PrintWriter.nullWriter()));
-    }
-    return text.print(response, out);
-  }
-
-  @Command(
-      name = "list",
-      description = "Shows the state of all webhooks.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int list(@Mixin ServerOptions options) throws AdminException {
-    return call(
-        options,
-        options.timeout(),
-        webhooks -> webhooks.listWebhooks(ListWebhooksRequest.getDefaultInstance()),
-        WebhookCommand::print);
-  }
-
-  private static int print(ListWebhooksResponse response, PrintWriter out) {
+  private static void print(ListWebhooksResponse response, PrintWriter out) {
     if (response.getWebhooksCount() == 0) {
       out.println("The cluster document has no webhooks.");
-      return 0;
+      return;
     }
     ConsoleText.Table table =
         new ConsoleText.Table("NAME", "STATE", "LAG", "FAILURES", "NEXT ATTEMPT", "ERROR", "URL");
@@ -112,22 +74,21 @@ public final class WebhookCommand {
           webhook.getUrl());
     }
     table.print(out);
-    return 0;
   }
 
   @Command(
       name = "test",
-      description = "Sends an event of the type test to an endpoint, and shows the response.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int test(@Mixin Name name, @Mixin ServerOptions options) throws AdminException {
-    Duration timeout =
-        options.timeout().compareTo(TEST_TIMEOUT_MIN) > 0 ? options.timeout() : TEST_TIMEOUT_MIN;
+      description = "Sends an event of the type test to an endpoint, and shows the response.")
+  int test(@Mixin Name name) throws AdminException {
+    Duration timeout = timeout().compareTo(TEST_TIMEOUT_MIN) > 0 ? timeout() : TEST_TIMEOUT_MIN;
     TestWebhookRequest request = TestWebhookRequest.newBuilder().setName(name.text).build();
-    return call(options, timeout, webhooks -> webhooks.testWebhook(request), WebhookCommand::print);
+    TestWebhookResponse response =
+        client().call(WebhooksGrpc.getTestWebhookMethod(), request, timeout);
+    output(response, out -> print(response, out));
+    return response.getAccepted() ? 0 : ExitStatus.FAILED;
   }
 
-  private static int print(TestWebhookResponse response, PrintWriter out) {
+  private static void print(TestWebhookResponse response, PrintWriter out) {
     out.println(
         ConsoleText.printable(
             response.getUrl()
@@ -140,29 +101,25 @@ public final class WebhookCommand {
     if (response.getAccepted() && !response.getText().isBlank()) {
       out.println(ConsoleText.printableLines(response.getText()));
     }
-    return response.getAccepted() ? 0 : ExitStatus.FAILED;
   }
 
   @Command(
       name = "retry",
       description =
           "Repeats a failed request at once instead of at the next attempt, and enables a disabled"
-              + " endpoint.",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
-  int retry(@Mixin Name name, @Mixin ServerOptions options) throws AdminException {
+              + " endpoint.")
+  int retry(@Mixin Name name) throws AdminException {
     RetryWebhookRequest request = RetryWebhookRequest.newBuilder().setName(name.text).build();
-    return call(
-        options,
-        options.timeout(),
-        webhooks -> webhooks.retryWebhook(request),
-        (RetryWebhookResponse response, PrintWriter out) -> {
+    RetryWebhookResponse response = rpc(WebhooksGrpc.getRetryWebhookMethod(), request);
+    output(
+        response,
+        out -> {
           out.println(
               response.getChanged()
                   ? "The request is being repeated; mailraft webhook list shows the result."
                   : "Nothing to do: the last request succeeded.");
-          return 0;
         });
+    return 0;
   }
 
   @Command(
@@ -171,9 +128,7 @@ public final class WebhookCommand {
         "Sends all events from a time on. Events that the endpoint has received already are sent"
             + " again, with the same ids. Events that are waiting are skipped if they are older than"
             + " the time."
-      },
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class)
+      })
   int replay(
       @Mixin Name name,
       @Option(
@@ -182,19 +137,17 @@ public final class WebhookCommand {
               paramLabel = "TIME",
               converter = PastTime.class,
               description = "Time of the first event: 2030-01-31T10:00:00Z, or 2h for 2 hours ago.")
-          Instant from,
-      @Mixin ServerOptions options)
+          Instant from)
       throws AdminException {
     ReplayWebhookRequest request =
         ReplayWebhookRequest.newBuilder()
             .setName(name.text)
             .setFromMillis(from.toEpochMilli())
             .build();
-    return call(
-        options,
-        options.timeout(),
-        webhooks -> webhooks.replayWebhook(request),
-        (ReplayWebhookResponse response, PrintWriter out) -> {
+    ReplayWebhookResponse response = rpc(WebhooksGrpc.getReplayWebhookMethod(), request);
+    output(
+        response,
+        out -> {
           out.println("The events from " + from + " on are being sent.");
           if (response.getDeletedUntilMillis() > 0) {
             out.println(
@@ -202,7 +155,7 @@ public final class WebhookCommand {
                     + ConsoleText.time(response.getDeletedUntilMillis())
                     + " were deleted.");
           }
-          return 0;
         });
+    return 0;
   }
 }

@@ -9,9 +9,8 @@ import io.mailraft.delivery.compute.IncidentException;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryOutcome;
 import io.mailraft.plugin.DeliveryOutcome.Result;
+import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.MessageOperations;
-import io.mailraft.queue.operation.MessageOperations.Action;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +55,7 @@ public final class DeliveryHooks implements OutcomeSink {
      * @throws QueueException if the operation is not stored; the claim must then not end in an
      *     attempt
      */
-    void apply(Claim claim, MessageOperations.Action action, String reason) throws QueueException;
+    void apply(Claim claim, Operation action, String reason) throws QueueException;
   }
 
   /**
@@ -135,11 +134,11 @@ public final class DeliveryHooks implements OutcomeSink {
           }
         }
         case Decision.Hold(String reason) -> {
-          operations.apply(claim, Action.HOLD, "hook " + state.hook() + ": " + reason);
+          operations.apply(claim, Operation.HOLD, "hook " + state.hook() + ": " + reason);
           report(new Outcome.Returned(claim, "451 4.7.1 Held " + by));
         }
         case Decision.Discard(String reason) -> {
-          operations.apply(claim, Action.CANCEL, "hook " + state.hook() + ": " + reason);
+          operations.apply(claim, Operation.CANCEL, "hook " + state.hook() + ": " + reason);
           report(new Outcome.Returned(claim, "451 4.7.1 Discarded " + by));
         }
       }

@@ -2,13 +2,15 @@ package io.mailraft.queue.operation;
 
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
-import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.config.node.LogConfig;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.query.QueueBrowser;
@@ -30,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Operations that hold, resume, cancel, reschedule or immediately retry deliveries. Thread-safe.
- * Calls block until the operation is committed and this node has applied it.
+ * Operations on the deliveries of one message. Claimed deliveries do not change. Thread-safe. Calls
+ * block until the operation is committed and this node has applied it.
  */
 public final class MessageOperations {
   private static final Logger MESSAGES = LoggerFactory.getLogger(LogConfig.MESSAGES);
@@ -59,58 +61,6 @@ public final class MessageOperations {
     this.timeout = timeout;
   }
 
-  /** Kind of an operation. */
-  public enum Action {
-    /** Holds queued and deferred deliveries: they are not attempted until they are resumed. */
-    HOLD(OperationKind.HOLD),
-    /** Queues held deliveries immediately. */
-    RESUME(OperationKind.RELEASE),
-    /** Ends queued, deferred and held deliveries as cancelled. */
-    CANCEL(OperationKind.CANCEL),
-    /** Cancels like {@link #CANCEL}, and notifies the sender. */
-    CANCEL_AND_NOTIFY(OperationKind.CANCEL),
-    /** Queues deferred and held deliveries immediately. */
-    SEND_NOW(OperationKind.RELEASE);
-
-    private final OperationKind kind;
-
-    Action(OperationKind kind) {
-      this.kind = kind;
-    }
-
-    /** Returns whether the operation changes a delivery in that state, which needs a log record. */
-    private boolean changes(DeliveryState state) {
-      return switch (this) {
-        case HOLD -> state == DeliveryState.QUEUED || state == DeliveryState.DELIVERY_DEFERRED;
-        case RESUME -> state == DeliveryState.HELD;
-        case SEND_NOW -> state == DeliveryState.HELD || state == DeliveryState.DELIVERY_DEFERRED;
-        case CANCEL, CANCEL_AND_NOTIFY ->
-            state == DeliveryState.QUEUED
-                || state == DeliveryState.DELIVERY_DEFERRED
-                || state == DeliveryState.HELD;
-      };
-    }
-
-    /** Returns the result for a delivery whose state the operation did not change. */
-    private Result unchangedResult(PageBuilder.Row row) {
-      if (!ShardReader.isOpen(row.delivery())) {
-        return kind == OperationKind.CANCEL && ShardReader.isCancelled(row.delivery())
-            ? Result.DONE
-            : Result.ENDED;
-      }
-      if (row.claimed()) {
-        return Result.CLAIMED;
-      }
-      return switch (this) {
-        // If the record did not hold the delivery, it was claimed when the record was applied.
-        case HOLD -> row.delivery().getState() == DeliveryState.HELD ? Result.DONE : Result.CLAIMED;
-        case CANCEL, CANCEL_AND_NOTIFY -> Result.CLAIMED;
-        case RESUME -> Result.OTHER;
-        case SEND_NOW -> Result.DONE;
-      };
-    }
-  }
-
   /** Result of an operation for one delivery. */
   public enum Result {
     /** The delivery is in the requested state. */
@@ -119,6 +69,10 @@ public final class MessageOperations {
     CLAIMED,
     /** The delivery had already ended. */
     ENDED,
+    /** The delivery is held, so it was not retried. */
+    HELD,
+    /** The delivery waits for the time that its sender has set, so it was not retried. */
+    SCHEDULED,
     /** The operation does not apply to the state of the delivery. */
     OTHER,
     /** No open delivery has this id. */
@@ -140,20 +94,20 @@ public final class MessageOperations {
    * @throws QueueException if no majority committed the operation before the timeout
    */
   public Result cancel(MessageId id, int seq, String reason) throws QueueException {
-    return single(Action.CANCEL, id, seq, reason);
+    return single(new OperationRequest(Operation.CANCEL, reason), id, seq);
   }
 
   /**
-   * Queues a deferred or held delivery immediately. A queued delivery does not change.
+   * Queues a delivery that waits for its next attempt. A queued delivery does not change.
    *
    * @param reason author and reason, at most 1,000 characters
    * @throws QueueException if no majority committed the operation before the timeout
    */
-  public Result sendNow(MessageId id, int seq, String reason) throws QueueException {
-    return single(Action.SEND_NOW, id, seq, reason);
+  public Result retry(MessageId id, int seq, String reason) throws QueueException {
+    return single(new OperationRequest(Operation.RETRY, reason), id, seq);
   }
 
-  private Result single(Action action, MessageId id, int seq, String reason) throws QueueException {
+  private Result single(OperationRequest request, MessageId id, int seq) throws QueueException {
     boolean open =
         seq > 0
             && browser.awaitExists(id)
@@ -162,7 +116,7 @@ public final class MessageOperations {
     if (!open) {
       return Result.UNKNOWN;
     }
-    List<Changed> changes = apply(action, id, seq, reason);
+    List<Changed> changes = apply(request, id, seq);
     Result result = changes.isEmpty() ? Result.UNKNOWN : changes.getFirst().result();
     return result == Result.ENDED || result == Result.OTHER ? Result.UNKNOWN : result;
   }
@@ -171,40 +125,37 @@ public final class MessageOperations {
    * Applies an operation to all deliveries of a message, or to one of them.
    *
    * @param seq sequence number of one delivery; 0 for all
-   * @param reason author and reason, at most 1,000 characters; stored with held deliveries, and as
-   *     the last reply of cancelled ones
    * @return the result for each delivery, by sequence number; empty if there is no such message or
    *     delivery
    * @throws QueueException if no majority committed the operation before the timeout; some of the
    *     deliveries may have changed
    */
-  public List<Changed> apply(Action action, MessageId id, int seq, String reason)
+  public List<Changed> apply(OperationRequest request, MessageId id, int seq)
       throws QueueException {
     List<Changed> changes = new ArrayList<>();
-    apply(action, id, seq, reason, changes::add);
+    apply(request, id, seq, changes::add);
     return changes;
   }
 
   /**
-   * Applies an operation like {@link #apply(Action, MessageId, int, String)}, but keeps only one
+   * Applies an operation like {@link #apply(OperationRequest, MessageId, int)}, but keeps only one
    * page of deliveries in memory.
    *
    * @param results receives the result for each delivery; may block only for a moment
    */
-  public void apply(Action action, MessageId id, int seq, String reason, Consumer<Changed> results)
+  public void apply(OperationRequest request, MessageId id, int seq, Consumer<Changed> results)
       throws QueueException {
     if (seq < 0 || !browser.awaitExists(id)) {
       return;
     }
     Shard shard = replicas.shards().get(id.shard());
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);
-    PageOperation operation =
-        from -> operationPage(action, id, reason, shard, group, rows(group, id, from, seq));
-    if (seq == 0) {
-      operationPages(shard, id, operation, results);
-    } else {
-      operation.apply(seq).forEach(results);
-    }
+    forPages(
+        shard,
+        id,
+        seq,
+        from -> applyToPage(request, id, shard, group, rows(group, id, from, seq)),
+        results);
   }
 
   /** Operation for the page of deliveries that begins at a sequence number. */
@@ -212,11 +163,11 @@ public final class MessageOperations {
     List<Changed> apply(int from) throws QueueException;
   }
 
-  private void operationPages(
-      Shard shard, MessageId id, PageOperation operation, Consumer<Changed> results)
+  private void forPages(
+      Shard shard, MessageId id, int seq, PageOperation operation, Consumer<Changed> results)
       throws QueueException {
-    if (shard.delivery(id, SMALL + 1).isEmpty()) {
-      operation.apply(1).forEach(results);
+    if (seq > 0 || shard.delivery(id, SMALL + 1).isEmpty()) {
+      operation.apply(Math.max(1, seq)).forEach(results);
       return;
     }
     for (int from = 1; shard.delivery(id, from).isPresent(); from += PAGE) {
@@ -242,35 +193,39 @@ public final class MessageOperations {
   }
 
   /**
-   * Changes the time of the first attempt of all deliveries of a message that wait for it.
+   * Changes the time of the first attempt of the deliveries of a message that wait for it.
    *
+   * @param seq sequence number of one delivery; 0 for all
    * @param reason author of the change, at most 1,000 characters
    * @param results receives the result for each delivery, {@link Result#OTHER} if it is held or was
    *     attempted; may block only for a moment
    * @throws QueueException if no majority committed the change before the timeout, or a node has an
    *     older version; some of the deliveries may have changed
    */
-  public void reschedule(MessageId id, Instant sendAt, String reason, Consumer<Changed> results)
+  public void reschedule(
+      MessageId id, int seq, Instant sendAt, String reason, Consumer<Changed> results)
       throws QueueException {
     if (browser.awaitExists(id)) {
       Shard shard = replicas.shards().get(id.shard());
-      operationPages(shard, id, from -> reschedulePage(shard, id, from, sendAt, reason), results);
+      forPages(
+          shard, id, seq, from -> reschedulePage(shard, id, from, seq, sendAt, reason), results);
     }
   }
 
   private List<Changed> reschedulePage(
-      Shard shard, MessageId id, int from, Instant sendAt, String reason) throws QueueException {
+      Shard shard, MessageId id, int from, int seq, Instant sendAt, String reason)
+      throws QueueException {
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);
     RescheduleDeliveries.Builder change =
         RescheduleDeliveries.newBuilder().setSendAtMillis(sendAt.toEpochMilli()).setReason(reason);
-    rows(group, id, from, 0).stream()
+    rows(group, id, from, seq).stream()
         .filter(row -> ShardReader.isReschedulable(row.delivery()))
         .forEach(row -> change.addDeliveries(ref(id, row.id().seq())));
     if (change.getDeliveriesCount() > 0) {
       decide(shard, Record.newBuilder().setReschedule(change).build());
     }
     List<Changed> results =
-        rows(group, id, from, 0).stream()
+        rows(group, id, from, seq).stream()
             .map(row -> new Changed(listed(row), rescheduled(row, sendAt.toEpochMilli())))
             .toList();
     results.forEach(changed -> log("reschedule", changed, reason));
@@ -306,47 +261,34 @@ public final class MessageOperations {
             .toList();
   }
 
-  /**
-   * Holds or cancels a delivery that this node has claimed, as soon as the claim ends.
-   *
-   * @param action {@code HOLD} or {@code CANCEL}
-   */
-  public void applyAfterClaim(Action action, MessageId id, int seq, String reason)
+  /** Changes a delivery that this node has claimed, as soon as the claim ends. */
+  public void applyAfterClaim(Operation operation, MessageId id, int seq, String reason)
       throws QueueException {
-    DeliveryOperation operation =
-        DeliveryOperation.newBuilder()
-            .setKind(action.kind)
-            .setReason(reason)
+    DeliveryOperation.Builder record =
+        new OperationRequest(operation, reason)
+            .toRecord()
             .setAfterClaim(true)
-            .addDeliveries(ref(id, seq))
-            .build();
-    decide(replicas.shards().get(id.shard()), Record.newBuilder().setOperation(operation).build());
+            .addDeliveries(ref(id, seq));
+    decide(replicas.shards().get(id.shard()), Record.newBuilder().setOperation(record).build());
   }
 
-  private List<Changed> operationPage(
-      Action action,
+  private List<Changed> applyToPage(
+      OperationRequest request,
       MessageId id,
-      String reason,
       Shard shard,
       RaftGroupHandle group,
       List<PageBuilder.Row> page)
       throws QueueException {
-    DeliveryOperation.Builder operation =
-        DeliveryOperation.newBuilder()
-            .setKind(action.kind)
-            .setReason(reason)
-            .setNotify(action == Action.CANCEL_AND_NOTIFY);
+    DeliveryOperation.Builder operation = request.toRecord();
     for (PageBuilder.Row row : page) {
       // Without a change no log entry is written. Claimed deliveries (state QUEUED) are included,
       // because the claim may have ended since this replica applied it.
-      if (action.changes(row.delivery().getState())) {
+      if (request.changes(row.delivery())) {
         operation.addDeliveries(ref(id, row.id().seq()));
       }
     }
     if (operation.getDeliveriesCount() == 0) {
-      return page.stream()
-          .map(row -> new Changed(listed(row), action.unchangedResult(row)))
-          .toList();
+      return page.stream().map(row -> new Changed(listed(row), result(request, row, row))).toList();
     }
     decide(shard, Record.newBuilder().setOperation(operation).build());
     List<Changed> changes = new ArrayList<>(page.size());
@@ -355,14 +297,14 @@ public final class MessageOperations {
       rows.deliveries(id, before.id().seq(), 1).stream()
           .filter(row -> row.id().equals(before.id()))
           .findFirst()
-          .ifPresent(row -> changes.add(new Changed(listed(row), result(action, before, row))));
+          .ifPresent(row -> changes.add(new Changed(listed(row), result(request, before, row))));
     }
-    changes.forEach(changed -> log(action.name().toLowerCase(Locale.ROOT), changed, reason));
+    changes.forEach(changed -> log(request.operation().text(), changed, request.reason()));
     return changes;
   }
 
-  private static void log(String operation, Changed changes, String reason) {
-    ListedDelivery delivery = changes.row();
+  private static void log(String operation, Changed changed, String reason) {
+    ListedDelivery delivery = changed.row();
     MESSAGES
         .atInfo()
         .addKeyValue("id", delivery.id().toString())
@@ -370,27 +312,45 @@ public final class MessageOperations {
         .addKeyValue("zone", delivery.delivery().getZone())
         .addKeyValue("domain", delivery.delivery().getDomain())
         .addKeyValue("operation", operation)
-        .addKeyValue("result", changes.result().name().toLowerCase(Locale.ROOT))
+        .addKeyValue("result", changed.result().name().toLowerCase(Locale.ROOT))
         .addKeyValue("by", reason)
         .log(
-            operation.startsWith("cancel") && changes.result() == Result.DONE
+            operation.equals("cancel") && changed.result() == Result.DONE
                 ? "cancelled"
                 : "operation");
   }
 
   /**
-   * Returns the result of an operation by the states before and after it. A resumed delivery may
-   * have been claimed, or may have ended, since the operation was applied.
+   * Returns the result of an operation by the states before and after it. A delivery that the
+   * operation has queued may have been claimed, or may have ended, since.
    */
-  private static Result result(Action action, PageBuilder.Row before, PageBuilder.Row row) {
-    boolean resumed =
-        switch (action) {
-          case RESUME, SEND_NOW ->
-              action.changes(before.delivery().getState())
-                  && row.delivery().getState() != before.delivery().getState();
-          case HOLD, CANCEL, CANCEL_AND_NOTIFY -> false;
+  private static Result result(
+      OperationRequest request, PageBuilder.Row before, PageBuilder.Row after) {
+    StoredDelivery delivery = after.delivery();
+    boolean recorded = request.changes(before.delivery());
+    boolean held = delivery.getState() == DeliveryState.HELD;
+    boolean open = ShardReader.isOpen(delivery);
+    boolean done =
+        switch (request.operation()) {
+          case RELEASE, RETRY -> recorded && !held;
+          case MOVE -> (recorded || open) && request.isFulfilledBy(delivery);
+          case HOLD, BOUNCE, CANCEL -> request.isFulfilledBy(delivery);
         };
-    return resumed ? Result.DONE : action.unchangedResult(row);
+    if (done || !open) {
+      return done ? Result.DONE : Result.ENDED;
+    }
+    if (after.claimed()) {
+      return Result.CLAIMED;
+    }
+    return switch (request.operation()) {
+      // If the record did not change the delivery, it was claimed when the record was applied.
+      case HOLD, MOVE, BOUNCE, CANCEL -> Result.CLAIMED;
+      case RELEASE -> Result.OTHER;
+      case RETRY ->
+          held
+              ? Result.HELD
+              : delivery.getState() == DeliveryState.QUEUED ? Result.DONE : Result.SCHEDULED;
+    };
   }
 
   private static ListedDelivery listed(PageBuilder.Row row) {

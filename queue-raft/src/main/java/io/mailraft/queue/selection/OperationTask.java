@@ -8,6 +8,8 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.operations.StoredOperation;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.query.MessageQuery.State;
@@ -166,6 +168,32 @@ final class OperationTask {
         && store.find(id).filter(operation -> OperationState.of(operation) == state).isPresent();
   }
 
+  /**
+   * Returns what a request does with the deliveries of its selection.
+   *
+   * @throws IllegalArgumentException if the action or one of its parameters is invalid
+   */
+  static OperationRequest parameters(CreateOperationRequest request) {
+    Operation operation = Operation.of(request.getAction());
+    return new OperationRequest(
+        operation,
+        operation.reason(request.getAuthor() + ": " + request.getReason()),
+        request.getZone(),
+        request.getText(),
+        request.getNotify());
+  }
+
+  /** Returns a log record without deliveries. Claimed ones change at the end of their attempt. */
+  static DeliveryOperation.Builder toRecord(OperationRequest action) {
+    return action.toRecord().setAfterClaim(!action.operation().queues());
+  }
+
+  /** Returns whether a retry finds a delivery that was attempted since the retry began to run. */
+  private static boolean isRetried(Row row, OperationRequest action, StoredOperation operation) {
+    return action.operation() == Operation.RETRY
+        && row.delivery().getLastMillis() >= operation.getRunMillis();
+  }
+
   private static DeliverySelection selection(StoredOperation operation) {
     return DeliverySelection.of(
         operation.getOperation().getRequest().getSelection(),
@@ -179,13 +207,14 @@ final class OperationTask {
 
   private void count(StoredOperation operation) throws QueueException, InterruptedException {
     CreateOperationRequest request = operation.getOperation().getRequest();
-    OperationAction action = OperationAction.of(request.getAction());
+    OperationRequest action = parameters(request);
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
     QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis());
     boolean countsDelivered =
         request.getSelection().getTagsCount() + request.getSelection().getMessagesCount() > 0;
     long[] delivered = {0};
+    long held = 0;
     checked = 0;
     Optional<DeliveryId> at = Optional.of(OrderedDeliveryReader.first());
     while (at.isPresent()) {
@@ -200,8 +229,12 @@ final class OperationTask {
             && selection.matchesExceptState(row)) {
           delivered[0]++;
         }
-        if (action.changes(row, request, 0) && selection.matches(row)) {
+        if (action.changes(row.delivery()) && selection.matches(row)) {
           tally.add(row);
+        } else if (action.operation() == Operation.RETRY
+            && DeliverySelection.state(row) == State.HELD
+            && selection.matches(row)) {
+          held++;
         }
       }
       checked += step.rows().size();
@@ -215,6 +248,7 @@ final class OperationTask {
     }
     QueueTally.Group total = tally.total("", Optional.empty());
     long runMillis = clock.millis();
+    String notice = Operation.heldNotice(held);
     var _ =
         store.update(
             id,
@@ -226,8 +260,9 @@ final class OperationTask {
               counted
                   .getOperationBuilder()
                   .setMatching(total.count())
-                  .setInDelivery(action.awaitsClaims() ? total.count(State.CLAIMED) : 0)
+                  .setInDelivery(total.count(State.CLAIMED))
                   .setDelivered(delivered[0])
+                  .setNotice(notice)
                   .setTotal(checked)
                   .setChecked(0)
                   .clearDomains()
@@ -245,7 +280,7 @@ final class OperationTask {
 
   private void execute(StoredOperation operation) throws QueueException, InterruptedException {
     CreateOperationRequest request = operation.getOperation().getRequest();
-    OperationAction action = OperationAction.of(request.getAction());
+    OperationRequest action = parameters(request);
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
     double rate = rate(operation);
@@ -261,7 +296,7 @@ final class OperationTask {
       List<Row> rows =
           step.rows().stream()
               .filter(row -> isOlder(row, operation))
-              .filter(row -> action.changes(row, request, operation.getRunMillis()))
+              .filter(row -> action.changes(row.delivery()) && !isRetried(row, action, operation))
               .filter(selection::matches)
               .toList();
       for (int start = 0; start < rows.size(); start += batch) {
@@ -270,7 +305,7 @@ final class OperationTask {
           return;
         }
         List<Row> part = rows.subList(start, Math.min(rows.size(), start + batch));
-        pace.write(() -> change(part, action, request));
+        pace.write(() -> change(part, action));
         if (rate < Double.MAX_VALUE) {
           TimeUnit.MILLISECONDS.sleep((long) (1000 * part.size() / rate)); // Limits the rate.
         }
@@ -288,7 +323,7 @@ final class OperationTask {
         }
       }
     }
-    awaitClaims(action, request);
+    awaitClaims(action);
     // Deliveries that ended after they were counted are not among the rows above.
     unchanged =
         Math.max(unchanged, operation.getOperation().getMatching() - changed - claimed.size());
@@ -321,12 +356,12 @@ final class OperationTask {
   }
 
   /** Changes a batch, with one log record for each shard. */
-  private void change(List<Row> rows, OperationAction action, CreateOperationRequest request)
+  private void change(List<Row> rows, OperationRequest action)
       throws QueueException, InterruptedException {
     Map<Integer, DeliveryOperation.Builder> records = new HashMap<>();
     for (Row row : rows) {
       records
-          .computeIfAbsent(row.id().message().shard(), _ -> action.record(request))
+          .computeIfAbsent(row.id().message().shard(), _ -> toRecord(action))
           .addDeliveries(
               DeliveryRef.newBuilder()
                   .setId(row.id().message().toByteString())
@@ -342,7 +377,7 @@ final class OperationTask {
           long waiting = 0;
           if (done < record.getDeliveriesCount() && record.getAfterClaim()) {
             awaitApplied(shards.get(entry.getKey()), index);
-            Reached reached = watchClaims(record, action, request);
+            Reached reached = watchClaims(record, action);
             waiting = reached.claimed();
             applied = Math.max(done, reached.changed());
           }
@@ -359,8 +394,7 @@ final class OperationTask {
   private record Reached(long claimed, long changed) {}
 
   /** Watches the deliveries of a record that are claimed. Some claims may have ended since. */
-  private Reached watchClaims(
-      DeliveryOperation record, OperationAction action, CreateOperationRequest request) {
+  private Reached watchClaims(DeliveryOperation record, OperationRequest action) {
     long waiting = 0;
     long done = 0;
     for (DeliveryRef ref : record.getDeliveriesList()) {
@@ -371,7 +405,7 @@ final class OperationTask {
           claimed.add(delivery);
           waiting++;
         }
-      } else if (row.filter(ended -> action.hasChanged(ended.delivery(), request)).isPresent()) {
+      } else if (row.filter(ended -> action.isFulfilledBy(ended.delivery())).isPresent()) {
         done++;
       }
     }
@@ -397,8 +431,7 @@ final class OperationTask {
   /**
    * Waits for attempts in progress, and counts which of them the operation has changed after all.
    */
-  private void awaitClaims(OperationAction action, CreateOperationRequest request)
-      throws QueueException, InterruptedException {
+  private void awaitClaims(OperationRequest action) throws QueueException, InterruptedException {
     long end = System.nanoTime() + CLAIMS_WAIT.toNanos();
     while (!claimed.isEmpty() && System.nanoTime() - end < 0 && continues(OperationState.RUNNING)) {
       for (Iterator<DeliveryId> each = claimed.iterator(); each.hasNext(); ) {
@@ -406,7 +439,7 @@ final class OperationTask {
             row(each.next()).filter(row -> !row.claimed()).map(PageBuilder.Row::delivery);
         if (ended.isPresent()) {
           each.remove();
-          if (action.hasChanged(ended.get(), request)) {
+          if (action.isFulfilledBy(ended.get())) {
             changed++;
           } else {
             unchanged++;

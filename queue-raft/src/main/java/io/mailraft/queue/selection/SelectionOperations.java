@@ -9,6 +9,7 @@ import io.mailraft.api.operations.StoredOperation;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.RaftGroupHandle;
@@ -123,7 +124,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
     for (int shard = 0; shard < shards.size(); shard++) {
       // A record without deliveries gets the log index that separates older from newer messages. It
       // also proves that all nodes support the operation.
-      DeliveryOperation none = OperationAction.of(request.getAction()).record(request).build();
+      DeliveryOperation none = OperationTask.toRecord(OperationTask.parameters(request)).build();
       operation.addLastIndexes(
           proposer.decide(shard, Record.newBuilder().setOperation(none).build()).index());
     }
@@ -151,31 +152,15 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   }
 
   private void check(CreateOperationRequest request) {
-    OperationAction action = OperationAction.of(request.getAction());
+    Operation action = OperationTask.parameters(request).operation();
     DeliverySelection selection = DeliverySelection.of(request.getSelection(), clock.millis());
-    boolean harmless = action == OperationAction.RELEASE || action == OperationAction.RETRY;
-    if (!harmless && request.getSelection().equals(Selection.getDefaultInstance())) {
+    if (!action.queues() && request.getSelection().equals(Selection.getDefaultInstance())) {
       throw new IllegalArgumentException(
           "selection: at least one condition is required to " + request.getAction() + " mail");
     }
     if (selection.includesEnded()) {
       throw new IllegalArgumentException(
           "states: the operation needs open deliveries: queued, claimed, deferred or held");
-    }
-    if ((action == OperationAction.MOVE) == request.getZone().isEmpty()) {
-      throw new IllegalArgumentException(
-          action == OperationAction.MOVE
-              ? "zone: the new zone is required"
-              : "zone: only \"move\" has a new zone; use selection.zones to select mail");
-    }
-    if ((action == OperationAction.BOUNCE) == request.getText().isEmpty()) {
-      throw new IllegalArgumentException(
-          action == OperationAction.BOUNCE
-              ? "text: the reason for the senders is required"
-              : "text: only \"bounce\" has a text for the senders");
-    }
-    if (request.getNotify() && action != OperationAction.CANCEL) {
-      throw new IllegalArgumentException("notify: only possible for \"cancel\"");
     }
   }
 

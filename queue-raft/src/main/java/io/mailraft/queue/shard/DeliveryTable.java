@@ -12,6 +12,7 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.Counters.State;
 import io.mailraft.queue.shard.claim.ClaimOwner;
@@ -39,9 +40,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * claimed            returned, lease expired, lost      queued
  * claimed            deferred                           deferred
  * claimed            delivered, bounced, expired        the same final state
- * deferred           due, resume                        queued
+ * deferred           due, retry                         queued
  * queued, deferred   hold                               held
- * held               resume                             queued
+ * held               release                            queued
  * queued, deferred,
  * held               cancel                             cancelled
  * queued, deferred,
@@ -427,13 +428,15 @@ final class DeliveryTable {
 
   /** Queues a deferred delivery that was attempted. Returns false in any other state. */
   boolean retry(DeliveryId delivery, String reason, long stampMillis, Batch batch) {
-    return findWaiting(delivery, batch).filter(DeliveryTable::isRetriable).isPresent()
-        && resume(delivery, reason, stampMillis, batch);
+    return requeueEarly(delivery, Operation.RETRY, reason, stampMillis, batch);
   }
 
-  /** Returns whether a delivery waits for another attempt. */
-  static boolean isRetriable(StoredDelivery row) {
-    return row.getState() == DeliveryState.DELIVERY_DEFERRED && row.getAttempts() > 0;
+  /**
+   * Queues a held delivery. One that has its own time of sending waits for this time. Returns false
+   * in any other state.
+   */
+  boolean release(DeliveryId delivery, String reason, long stampMillis, Batch batch) {
+    return requeueEarly(delivery, Operation.RELEASE, reason, stampMillis, batch);
   }
 
   /** Adds an incident to the timeline of a delivery, unless the delivery has ended. */
@@ -470,8 +473,8 @@ final class DeliveryTable {
 
   /** Holds a queued or deferred delivery. Returns false in any other state. */
   boolean hold(DeliveryId delivery, String reason, AppliedPosition at, Batch batch) {
-    Optional<StoredDelivery> row = findWaiting(delivery, batch);
-    if (row.isEmpty() || row.get().getState() == DeliveryState.HELD) {
+    Optional<StoredDelivery> row = findWaiting(delivery, batch).filter(Operation.HOLD::changes);
+    if (row.isEmpty()) {
       return false;
     }
     removeWaiting(delivery, row.get(), batch);
@@ -490,13 +493,10 @@ final class DeliveryTable {
     return true;
   }
 
-  /**
-   * Queues a held or deferred delivery. A held one that has its own time of sending waits for this
-   * time. Returns false in any other state.
-   */
-  boolean resume(DeliveryId delivery, String reason, long stampMillis, Batch batch) {
-    Optional<StoredDelivery> row = findWaiting(delivery, batch);
-    if (row.isEmpty() || row.get().getState() == DeliveryState.QUEUED) {
+  private boolean requeueEarly(
+      DeliveryId delivery, Operation operation, String reason, long stampMillis, Batch batch) {
+    Optional<StoredDelivery> row = findWaiting(delivery, batch).filter(operation::changes);
+    if (row.isEmpty()) {
       return false;
     }
     removeWaiting(delivery, row.get(), batch);
@@ -504,7 +504,9 @@ final class DeliveryTable {
       IncidentTable.forgive(delivery.message(), batch);
     }
     StoredEvent.Builder event = StoredEvent.newBuilder().setReply(reason);
-    int events = addEvent(delivery, row.get(), EventKind.EVENT_RESUMED, event, batch);
+    EventKind kind =
+        operation == Operation.RETRY ? EventKind.EVENT_RETRIED : EventKind.EVENT_RELEASED;
+    int events = addEvent(delivery, row.get(), kind, event, batch);
     if (row.get().getState() == DeliveryState.HELD
         && row.get().getSinceMillis() == NOT_YET
         && row.get().getSendAtMillis() > stampMillis) {

@@ -44,7 +44,10 @@ final class ExpiredDeliverySearch {
    */
   static final int MISSES_MAX = 10_000;
 
-  /** Maximum number of events that are read to find the time at which a delivery was resumed. */
+  /**
+   * Maximum number of events that are read to find the time at which a delivery was released or
+   * retried.
+   */
   private static final int EVENTS_MAX = 100;
 
   private final ReadView view;
@@ -205,7 +208,7 @@ final class ExpiredDeliverySearch {
               .getAsLong();
       if (row.getEvents() > row.getAttempts()) {
         // The timeline contains events other than attempts, perhaps a resume.
-        start = Math.max(start, resumedMillis(delivery));
+        start = Math.max(start, requeuedMillis(delivery));
       }
       long expires = start + expireAfterMillis;
       return row.getAttempts() == 0
@@ -233,11 +236,11 @@ final class ExpiredDeliverySearch {
   }
 
   /**
-   * Returns the time at which a delivery was last resumed; 0 if it never was. If the message has
-   * many events, the result can be later than the actual time.
+   * Returns the time at which a delivery was last released or retried; 0 if it never was. If the
+   * message has many events, the result can be later than the actual time.
    */
-  private long resumedMillis(DeliveryId delivery) {
-    long[] resumed = {0};
+  private long requeuedMillis(DeliveryId delivery) {
+    long[] requeued = {0};
     int[] events = {0};
     view.scanDown(
         ShardKeys.EVENT,
@@ -246,13 +249,15 @@ final class ExpiredDeliverySearch {
         (key, value) -> {
           StoredEvent event = TimelineTable.parse(delivery.message(), value);
           boolean found =
-              event.getSeq() == delivery.seq() && event.getKind() == EventKind.EVENT_RESUMED;
+              event.getSeq() == delivery.seq()
+                  && (event.getKind() == EventKind.EVENT_RELEASED
+                      || event.getKind() == EventKind.EVENT_RETRIED);
           if (found || ++events[0] == EVENTS_MAX) {
-            resumed[0] = event.getStampMillis();
+            requeued[0] = event.getStampMillis();
             return false;
           }
           return true;
         });
-    return resumed[0];
+    return requeued[0];
   }
 }

@@ -684,7 +684,7 @@ final class ShardStateMachine implements ReplicatedState {
       DeliveryId delivery, DeliveryOperation record, AppliedPosition at, Batch batch) {
     return switch (record.getKind()) {
       case HOLD -> deliveries.hold(delivery, record, at, batch);
-      case RELEASE -> deliveries.resume(delivery, record.getReason(), at.stampMillis(), batch);
+      case RELEASE -> deliveries.release(delivery, record.getReason(), at.stampMillis(), batch);
       case RETRY -> deliveries.retry(delivery, record.getReason(), at.stampMillis(), batch);
       case MOVE -> deliveries.move(delivery, record.getZone(), record.getReason(), batch);
       case CANCEL, EXPIRE_AT_DEADLINE, BOUNCE -> endWaiting(delivery, record, at, batch);

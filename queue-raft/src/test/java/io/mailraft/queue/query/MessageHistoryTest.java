@@ -276,7 +276,7 @@ class MessageHistoryTest {
       assertThat(queue.operations().cancel(id, 1, "by the operator: wrong address"))
           .isEqualTo(MessageOperations.Result.DONE);
       cluster.sink("n1").manner(Manner.DELIVER);
-      assertThat(queue.operations().sendNow(id, 2, "by the operator: it is urgent"))
+      assertThat(queue.operations().retry(id, 2, "by the operator: it is urgent"))
           .isEqualTo(MessageOperations.Result.DONE);
       await("the end", () -> queue.history().message(id).orElseThrow().endedMillis().isPresent());
 
@@ -292,7 +292,7 @@ class MessageHistoryTest {
               EventKind.EVENT_DEFERRED,
               EventKind.EVENT_DEFERRED,
               EventKind.EVENT_CANCELLED,
-              EventKind.EVENT_RESUMED,
+              EventKind.EVENT_RETRIED,
               EventKind.EVENT_DELIVERED);
       assertThat(whole.events())
           .extracting(event -> event.what().getCategory())

@@ -15,8 +15,9 @@ import io.mailraft.queue.Sink.Manner;
 import io.mailraft.queue.model.DeliveryPage;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.operation.MessageOperations;
-import io.mailraft.queue.operation.MessageOperations.Action;
 import io.mailraft.queue.operation.MessageOperations.Result;
 import io.mailraft.queue.query.QueueBrowser.State;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -180,18 +181,18 @@ class QueueBrowserTest {
       assertThat(operations.cancel(id, 1, "n2 wants it so")).isEqualTo(Result.DONE);
       assertThat(operations.cancel(id, 1, "again")).isEqualTo(Result.UNKNOWN);
       assertThat(operations.cancel(id, 4, "there is none")).isEqualTo(Result.UNKNOWN);
-      assertThat(operations.sendNow(id, 0, "there is none")).isEqualTo(Result.UNKNOWN);
-      assertThat(operations.sendNow(new MessageId(1, 0), 1, "there is none"))
+      assertThat(operations.retry(id, 0, "there is none")).isEqualTo(Result.UNKNOWN);
+      assertThat(operations.retry(new MessageId(1, 0), 1, "there is none"))
           .isEqualTo(Result.UNKNOWN);
-      assertThat(operations.sendNow(new MessageId(1, 9), 1, "no shard")).isEqualTo(Result.UNKNOWN);
+      assertThat(operations.retry(new MessageId(1, 9), 1, "no shard")).isEqualTo(Result.UNKNOWN);
       for (String node : cluster.peers().keySet()) {
         cluster.sink(node).manner(Manner.HOLD);
       }
-      assertThat(operations.sendNow(id, 2, "n2 wants it so")).isEqualTo(Result.DONE);
+      assertThat(operations.retry(id, 2, "n2 wants it so")).isEqualTo(Result.DONE);
       QueueBrowser browser = cluster.queue("n2").browser();
       await("a claim", () -> browser.zone(ZONE).claimed() == 1);
       assertThat(operations.cancel(id, 2, "too late")).isEqualTo(Result.CLAIMED);
-      assertThat(operations.sendNow(id, 2, "it is being sent")).isEqualTo(Result.CLAIMED);
+      assertThat(operations.retry(id, 2, "it is being sent")).isEqualTo(Result.CLAIMED);
       assertThat(browser.deliveries(id, 1, 10))
           .extracting(row -> row.delivery().getState(), ListedDelivery::claimed)
           .containsExactly(
@@ -204,7 +205,7 @@ class QueueBrowserTest {
   }
 
   @Test
-  void deliveries_are_held_and_resumed_by_operation_of_any_node() throws Exception {
+  void deliveries_are_held_released_moved_and_bounced_through_any_node() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
       Queue queue = cluster.startAll().queue("n1");
       for (String node : cluster.peers().keySet()) {
@@ -214,17 +215,20 @@ class QueueBrowserTest {
       QueueBrowser browser = cluster.queue("n2").browser();
       await("deferral", () -> browser.zone(ZONE).deferred() == 3);
       MessageOperations operations = cluster.queue("n2").operations();
-      assertThat(operations.apply(Action.RESUME, id, 0, "nothing is held"))
+      assertThat(
+              operations.apply(new OperationRequest(Operation.RELEASE, "nothing is held"), id, 0))
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.OTHER, Result.OTHER, Result.OTHER);
-      assertThat(operations.apply(Action.HOLD, id, 2, "held by ann: why"))
+      assertThat(operations.apply(new OperationRequest(Operation.HOLD, "held by ann: why"), id, 2))
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE);
-      assertThat(operations.apply(Action.CANCEL, id, 3, "cancelled by ann: why"))
+      assertThat(
+              operations.apply(
+                  new OperationRequest(Operation.CANCEL, "cancelled by ann: why"), id, 3))
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE);
       List<MessageOperations.Changed> all =
-          operations.apply(Action.HOLD, id, 0, "held by bob: all");
+          operations.apply(new OperationRequest(Operation.HOLD, "held by bob: all"), id, 0);
       assertThat(all)
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE, Result.DONE, Result.ENDED);
@@ -235,18 +239,41 @@ class QueueBrowserTest {
       assertThat(lastReply).isNotEmpty().doesNotContain("held by");
       assertThat(all.getLast().row().delivery().getReply()).isEqualTo("cancelled by ann: why");
       assertThat(all.getFirst().row().delivery().getHeldMillis()).isPositive();
+      assertThat(operations.apply(new OperationRequest(Operation.RETRY, "leaves held mail"), id, 0))
+          .extracting(MessageOperations.Changed::result)
+          .containsExactly(Result.HELD, Result.HELD, Result.ENDED);
+      for (String zone : List.of("other", ZONE)) {
+        assertThat(
+                operations.apply(
+                    new OperationRequest(Operation.MOVE, "moved", zone, "", false), id, 0))
+            .extracting(MessageOperations.Changed::result, one -> one.row().delivery().getZone())
+            .containsExactly(
+                tuple(Result.DONE, zone), tuple(Result.DONE, zone), tuple(Result.ENDED, ZONE));
+      }
+      MessageId unwanted = submit(queue, body(10), 1);
+      await("deferral", () -> browser.zone(ZONE).deferred() == 1);
+      assertThat(
+              operations.apply(
+                  new OperationRequest(Operation.BOUNCE, "bounced", "", "Closed", false),
+                  unwanted,
+                  0))
+          .extracting(MessageOperations.Changed::result, one -> one.row().delivery().getReply())
+          .containsExactly(tuple(Result.DONE, "554 5.7.1 Closed"));
       assertThat(browser.zone(ZONE).held()).isEqualTo(2);
       for (String node : cluster.peers().keySet()) {
         cluster.sink(node).manner(Manner.HOLD);
       }
-      assertThat(operations.apply(Action.RESUME, id, 0, "resumed"))
+      assertThat(operations.apply(new OperationRequest(Operation.RELEASE, "resumed"), id, 0))
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE, Result.DONE, Result.ENDED);
       await("claims", () -> browser.zone(ZONE).claimed() == 2);
-      assertThat(operations.apply(Action.HOLD, id, 0, "too late"))
+      assertThat(operations.apply(new OperationRequest(Operation.HOLD, "too late"), id, 0))
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.CLAIMED, Result.CLAIMED, Result.ENDED);
-      assertThat(operations.apply(Action.HOLD, new MessageId(1, 0), 0, "there is none")).isEmpty();
+      assertThat(
+              operations.apply(
+                  new OperationRequest(Operation.HOLD, "there is none"), new MessageId(1, 0), 0))
+          .isEmpty();
     }
   }
 

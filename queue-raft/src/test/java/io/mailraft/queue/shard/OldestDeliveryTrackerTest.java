@@ -353,9 +353,12 @@ class OldestDeliveryTrackerTest {
   }
 
   @Test
-  void an_operation_to_send_now_what_was_to_be_sent_later_lets_it_count_from_the_operation() {
+  void scheduled_mail_that_is_sent_early_counts_from_then() {
     try (Later later = new Later()) {
+      later.operation(OperationKind.RETRY);
       later.operation(OperationKind.RELEASE);
+      assertThat(later.oldest()).isEmpty();
+      later.reschedule(1);
       assertThat(later.oldest()).hasValue(0L);
     }
     try (Later later = new Later()) {

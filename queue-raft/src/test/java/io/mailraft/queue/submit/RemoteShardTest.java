@@ -13,6 +13,8 @@ import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.operation.MessageOperations;
@@ -203,7 +205,7 @@ class RemoteShardTest {
   void i10_operations_through_a_node_without_a_replica_take_effect() throws Exception {
     MessageId id = submitUnserved(remote, "order", 2);
     await("message", () -> remote.browser().message(id).isPresent());
-    assertThat(remote.operations().apply(MessageOperations.Action.HOLD, id, 1, "test"))
+    assertThat(remote.operations().apply(new OperationRequest(Operation.HOLD, "test"), id, 1))
         .extracting(MessageOperations.Changed::result)
         .containsExactly(MessageOperations.Result.DONE);
     awaitSame("held delivery", queue -> queue.history().deliveries(id, 1, 10));
@@ -211,8 +213,8 @@ class RemoteShardTest {
     cluster.sink("n3").manner(Manner.HOLD);
     MessageId claimed = submit(local, ZONE_OF_N3, "claim", body(10), 1);
     await("claim of n3", () -> remote.held() == 1);
-    local.operations().apply(MessageOperations.Action.CANCEL, claimed, 1, "test");
-    local.operations().applyAfterClaim(MessageOperations.Action.CANCEL, claimed, 1, "test");
+    local.operations().apply(new OperationRequest(Operation.CANCEL, "test"), claimed, 1);
+    local.operations().applyAfterClaim(Operation.CANCEL, claimed, 1, "test");
     await("returned claim", () -> remote.held() == 0);
     await("cancelled message", () -> remote.browser().message(claimed).isEmpty());
   }

@@ -11,6 +11,8 @@ import io.mailraft.queue.Sink.Manner;
 import io.mailraft.queue.claim.OutcomeJournal;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.model.ReplicaChecksum;
@@ -124,7 +126,9 @@ class ThreeNodeQueueTest {
       List<MessageOperations.Changed> held;
       do {
         id = submitUnserved(any);
-        held = any.operations().apply(MessageOperations.Action.HOLD, id, 2, "asking the customer");
+        held =
+            any.operations()
+                .apply(new OperationRequest(Operation.HOLD, "asking the customer"), id, 2);
         assertThat(held).as("also on a node that follows the leader").hasSize(1);
         // On a busy machine the delivery may already have expired.
       } while (held.getFirst().result() != MessageOperations.Result.DONE);
@@ -140,7 +144,7 @@ class ThreeNodeQueueTest {
                     .equals(Map.of("unserved", new DeliveryCounts(0, 0, 0, 1))));
       }
       Queue left = cluster.queue(cluster.running().getFirst());
-      left.operations().apply(MessageOperations.Action.RESUME, id, 2, "confirmed");
+      left.operations().apply(new OperationRequest(Operation.RELEASE, "confirmed"), id, 2);
       cluster.start(leader);
       cluster.awaitEmpty();
       agree(left.verifyState(CHECKSUM_TIMEOUT));

@@ -277,15 +277,19 @@ class MessageOwnerTest {
   }
 
   @Test
-  void i12_only_the_right_operate_releases_a_delivery_on_hold() throws Exception {
+  void i10_no_retry_releases_a_delivery_on_hold() throws Exception {
     String id = send("alice");
     // The command fails while a node attempts the delivery.
     Await.until(ClusterRun.TIMEOUT, "the delivery is on hold", () -> hold(id) == 0);
-    HttpResponse<String> owner = call("PUT", "alice", "/message/" + id + "/001");
-    assertThat(owner.statusCode()).as(owner.body()).isEqualTo(409);
-    assertThat(owner.body()).contains("\"code\":\"Held\"", "requires the right operate");
-    assertThat(call("PUT", "alice", "/message/" + id + "/001").statusCode()).isEqualTo(409);
-    assertThat(call("PUT", "operator", "/message/" + id + "/001").statusCode()).isEqualTo(200);
+    for (String account : List.of("alice", "operator")) {
+      for (HttpResponse<String> answer :
+          List.of(
+              call("PUT", account, "/message/" + id + "/001"),
+              call("POST", account, "/v1/messages/" + id + "/retry"))) {
+        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(409);
+        assertThat(answer.body()).contains("\"code\":\"Held\"", "mailraft message release");
+      }
+    }
   }
 
   @Test

@@ -7,12 +7,13 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.okhttp.OkHttpServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.admin.AdminGrpc;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.DocumentHistoryRequest;
 import io.mailraft.api.admin.DocumentHistoryResponse;
 import io.mailraft.api.admin.DocumentVersion;
+import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.EffectiveSetting;
 import io.mailraft.api.admin.EffectiveSettingsRequest;
 import io.mailraft.api.admin.EffectiveSettingsResponse;
@@ -64,7 +65,7 @@ class ConfigCommandTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 InsecureServerCredentials.create())
             .addService(
-                new AdminGrpc.AdminImplBase() {
+                new DocumentsGrpc.DocumentsImplBase() {
                   @Override
                   public void applyDocument(
                       ApplyDocumentRequest request, StreamObserver<ApplyDocumentResponse> reply) {
@@ -122,7 +123,9 @@ class ConfigCommandTest {
                             .addVersions(DocumentVersion.newBuilder().setVersion(8).setAuthor("n1"))
                             .build());
                   }
-
+                })
+            .addService(
+                new DiagnosticsGrpc.DiagnosticsImplBase() {
                   @Override
                   public void testReply(
                       TestReplyRequest request, StreamObserver<TestReplyResponse> reply) {
@@ -152,18 +155,18 @@ class ConfigCommandTest {
                             .setHeaders(request.getHeaders())
                             .build());
                   }
-
-                  private <T> void reply(StreamObserver<T> observer, T value) {
-                    if (error.isPresent()) {
-                      observer.onError(error.get().asRuntimeException());
-                      return;
-                    }
-                    observer.onNext(value);
-                    observer.onCompleted();
-                  }
                 })
             .build()
             .start();
+  }
+
+  private <T> void reply(StreamObserver<T> observer, T value) {
+    if (error.isPresent()) {
+      observer.onError(error.get().asRuntimeException());
+      return;
+    }
+    observer.onNext(value);
+    observer.onCompleted();
   }
 
   @AfterEach

@@ -2,6 +2,7 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
@@ -184,7 +185,7 @@ class ConfigTest {
           () -> {
             try {
               return client
-                  .route(question, ClusterRun.TIMEOUT)
+                  .call(DiagnosticsGrpc.getRouteMethod(), question, ClusterRun.TIMEOUT)
                   .getRoutes(0)
                   .getZone()
                   .equals("news");

@@ -7,6 +7,7 @@ import io.mailraft.api.admin.GetKeyRotationRequest;
 import io.mailraft.api.admin.KeyRotation;
 import io.mailraft.api.admin.ListMembersRequest;
 import io.mailraft.api.admin.MemberState;
+import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.config.node.PeerCertificateFiles;
@@ -130,8 +131,10 @@ class KeyRotationTest {
   private boolean areAllActive() {
     try (AdminClient client = n1.adminClient()) {
       return client
-          .nodes(
-              ClusterRun.TIMEOUT, stub -> stub.listMembers(ListMembersRequest.getDefaultInstance()))
+          .call(
+              NodesGrpc.getListMembersMethod(),
+              ListMembersRequest.getDefaultInstance(),
+              ClusterRun.TIMEOUT)
           .getMembersList()
           .stream()
           .allMatch(member -> member.getState() == MemberState.MEMBER_ACTIVE);
@@ -207,9 +210,10 @@ class KeyRotationTest {
 
   private static KeyRotation progress(NodeProcess node) {
     try (AdminClient client = node.adminClient()) {
-      return client.nodes(
-          ClusterRun.TIMEOUT,
-          stub -> stub.getKeyRotation(GetKeyRotationRequest.getDefaultInstance()));
+      return client.call(
+          NodesGrpc.getGetKeyRotationMethod(),
+          GetKeyRotationRequest.getDefaultInstance(),
+          ClusterRun.TIMEOUT);
     } catch (AdminException e) {
       return KeyRotation.getDefaultInstance();
     }

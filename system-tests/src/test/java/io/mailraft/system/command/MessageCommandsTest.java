@@ -132,6 +132,34 @@ class MessageCommandsTest {
   }
 
   @Test
+  void i10_retry_leaves_held_mail_and_says_how_to_release_it() throws Exception {
+    String id = defer("held.example", 3);
+    operation("hold", id, "2");
+    operation("hold", id, "3");
+    String notice = "2 deliveries are held and not retried; an operator can release held mail with";
+
+    CommandResult one = command("message", "retry", id, "--reason", "a test");
+    assertThat(one.text())
+        .containsPattern("2 +\\S+ +unchanged: it is held +held")
+        .contains("1 of 3 deliveries", notice, "mailraft message release");
+    assertThat(one.status()).isEqualTo(1);
+    CommandResult selection =
+        command("message", "retry", "--domain", "held.example", "--reason", "a test", "--yes");
+    assertThat(selection.text()).contains(notice);
+    assertThat(
+            command("message", "list", "--domain", "held.example", "--state", "held")
+                .text()
+                .lines())
+        .filteredOn(line -> line.startsWith(id))
+        .hasSize(2);
+
+    stuck.script(SinkScript.OBEDIENT);
+    operation("release", "--domain", "held.example");
+    Await.until(ClusterRun.TIMEOUT, "arrival", () -> stuck.arrived("held.example") >= 2);
+    assertThat(command("message", "show", id).text()).contains(" retried " + id, " released " + id);
+  }
+
+  @Test
   void deferred_mail_of_a_resumed_site_is_retried_soon() throws Exception {
     defer("resumed.example", 3);
     assertThat(command("suspend", "--site", "127.0.0.1", "--reason", "repair").status()).isZero();

@@ -213,9 +213,9 @@ class OperatorCommandsTest {
       assertThat(run.command("message", "release", id, "2", "--reason", "no more").text())
           .contains("unchanged: the delivery has ended");
       CommandResult json =
-          run.command("message", "retry", id, "3", "--reason", "go", "--output", "json");
+          run.command("message", "release", id, "3", "--reason", "go", "--output", "json");
       assertThat(json.status()).as(json.text()).isZero();
-      assertThat(json.text()).contains("\"result\": \"obeyed\"");
+      assertThat(json.text()).contains("\"result\": \"done\"");
       gate.countDown();
       stuck.script(SinkScript.OBEDIENT);
       Await.until(

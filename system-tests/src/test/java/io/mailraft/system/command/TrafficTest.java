@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.ops.Main;
@@ -209,24 +210,27 @@ class TrafficTest {
     try (AdminClient client = run.cluster.node("n1").adminClient()) {
       GetTrafficRequest.Builder request = GetTrafficRequest.newBuilder().setMinutes(5);
       GetTrafficResponse site =
-          client.traffic(
-              ClusterRun.TIMEOUT,
-              stub -> stub.getTraffic(request.setSite("127.0.0.1").setZone("default").build()));
+          client.call(
+              TrafficGrpc.getGetTrafficMethod(),
+              request.setSite("127.0.0.1").setZone("default").build(),
+              ClusterRun.TIMEOUT);
       assertThat(site.getDay().getDelivered()).isPositive();
       assertThat(site.getMinutesCount()).isEqualTo(5);
       assertThat(
               client
-                  .traffic(
-                      ClusterRun.TIMEOUT,
-                      stub -> stub.getTraffic(request.setSite("mx.example.org").build()))
+                  .call(
+                      TrafficGrpc.getGetTrafficMethod(),
+                      request.setSite("mx.example.org").build(),
+                      ClusterRun.TIMEOUT)
                   .getDay()
                   .getDelivered())
           .isZero();
       assertThatThrownBy(
               () ->
-                  client.traffic(
-                      ClusterRun.TIMEOUT,
-                      stub -> stub.getTraffic(request.setMinutes(1_441).build())))
+                  client.call(
+                      TrafficGrpc.getGetTrafficMethod(),
+                      request.setMinutes(1_441).build(),
+                      ClusterRun.TIMEOUT))
           .isInstanceOf(AdminRefusedException.class)
           .hasMessageContaining("minutes: must be 1 to 1440");
     }

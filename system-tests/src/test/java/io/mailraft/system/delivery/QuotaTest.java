@@ -3,6 +3,7 @@ package io.mailraft.system.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.client.AdminClient;
@@ -152,7 +153,10 @@ public class QuotaTest {
   private static List<QuotaUse> uses(NodeProcess node, String name) {
     try (AdminClient client = node.adminClient()) {
       return client
-          .quota(QuotaRequest.newBuilder().setName(name).build(), CALL_TIMEOUT)
+          .call(
+              ClusterGrpc.getQuotaMethod(),
+              QuotaRequest.newBuilder().setName(name).build(),
+              CALL_TIMEOUT)
           .getUsesList();
     } catch (UnreachableException e) {
       return List.of(); // The caller tries again.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.ReadEventsRequest;
+import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
@@ -143,10 +144,11 @@ class WebhookTest {
   private static Set<String> eventsSince(NodeProcess node, long millis) {
     Set<String> ids = new HashSet<>();
     try (AdminClient client = node.adminClient()) {
-      client.events(
+      client.stream(
+          WebhooksGrpc.getReadEventsMethod(),
           ReadEventsRequest.newBuilder().setFromMillis(millis).build(),
           event -> ids.add(event.getId()));
-    } catch (IOException | UnreachableException | AdminRefusedException e) {
+    } catch (UnreachableException | AdminRefusedException e) {
       throw new AssertionError(e);
     }
     return ids;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.system.cluster.ClusterRun;
@@ -68,7 +69,8 @@ class ZonePartitionTest {
                   network.address(), sink.port(), network.address("n1"), network.address("n2"));
       NodeProcess other = cluster.node("n2");
       try (AdminClient admin = other.adminClient()) {
-        admin.applyDocument(
+        admin.call(
+            DocumentsGrpc.getApplyDocumentMethod(),
             ApplyDocumentRequest.newBuilder()
                 .setYaml("zones: { default: { " + zone + " } }")
                 .setAuthor("test")

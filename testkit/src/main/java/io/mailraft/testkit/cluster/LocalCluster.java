@@ -1,10 +1,14 @@
 package io.mailraft.testkit.cluster;
 
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.admin.VerifyStateRequest;
 import io.mailraft.api.admin.VerifyStateResponse;
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
@@ -321,7 +325,10 @@ public final class LocalCluster implements AutoCloseable {
   /** Returns the status of the cluster as this node reports it. */
   public StatusResponse status(NodeProcess node) throws UnreachableException {
     try (AdminClient client = node.adminClient()) {
-      return client.status(CALL_TIME_MAX);
+      return client.call(
+          ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), CALL_TIME_MAX);
+    } catch (AdminRefusedException e) {
+      throw new IllegalStateException(node.id() + " has rejected a valid request", e);
     }
   }
 
@@ -389,7 +396,13 @@ public final class LocalCluster implements AutoCloseable {
             .findFirst()
             .orElseThrow(() -> new IllegalStateException("no node is running"));
     try (AdminClient client = node.adminClient()) {
-      return client.verifyState(timeout);
+      // The checksums get less time than the call, so that the response names silent nodes.
+      return client.call(
+          ClusterGrpc.getVerifyStateMethod(),
+          VerifyStateRequest.newBuilder().setTimeoutMillis(timeout.toMillis() * 3 / 5).build(),
+          timeout);
+    } catch (AdminRefusedException e) {
+      throw new IllegalStateException(node.id() + " has rejected a valid request", e);
     }
   }
 

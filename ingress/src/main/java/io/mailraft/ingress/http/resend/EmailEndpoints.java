@@ -17,6 +17,8 @@ import io.mailraft.mail.spool.Turn;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
@@ -168,10 +170,9 @@ final class EmailEndpoints {
     access
         .operations(exchange)
         .apply(
-            MessageOperations.Action.CANCEL,
+            new OperationRequest(Operation.CANCEL, "cancelled by " + client),
             id,
             0,
-            "cancelled by " + client,
             row -> {
               // An operation that changes nothing never waits for the log.
               turn.spend(row.row().delivery().getSerializedSize());

@@ -193,14 +193,6 @@ public final class QueueAccess {
     return queue.operations(filter(exchange, AccessRight.OPERATE));
   }
 
-  /**
-   * Returns whether the client may release a delivery that an operator has put on hold. Accounts
-   * need the right {@code operate}, also for their own messages.
-   */
-  public boolean canRelease(HttpCall exchange) {
-    return exchange.account().map(account -> has(account, AccessRight.OPERATE)).orElse(true);
-  }
-
   private OwnerFilter filter(HttpCall exchange, AccessRight right) throws ApiException {
     check(exchange, right);
     return exchange

@@ -7,7 +7,6 @@ import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
-import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
@@ -16,30 +15,30 @@ import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.mail.spool.Turn;
-import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.MessageOperations.Action;
 import io.mailraft.queue.operation.MessageOperations.Changed;
 import io.mailraft.queue.operation.MessageOperations.Result;
-import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.shard.ShardReader;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /**
  * Calls that change all deliveries of an accepted message: DELETE /v1/messages/{id} cancels them,
- * PATCH changes the time of the first attempt, and POST /v1/messages/{id}/retry attempts them now.
+ * PATCH changes the time of the first attempt, and POST /v1/messages/{id}/retry attempts deferred
+ * ones now. No call releases held mail.
  *
  * <p>An attempt that has started is always completed, because the remote host may already have the
  * message. A call that changes no delivery gets 409 with the reason.
  */
 public final class MessageOperationEndpoints {
   private static final int BODY_BYTES_MAX = 4 << 10;
+  private static final String RETRIED = "retried";
 
   private final HttpSubmissionContext context;
   private final Spool spools;
@@ -57,7 +56,11 @@ public final class MessageOperationEndpoints {
     Tally tally = new Tally(EnumSet.of(Result.DONE));
     access
         .operations(exchange)
-        .apply(Action.CANCEL, id, 0, "cancelled by " + client(exchange), tally::add);
+        .apply(
+            new OperationRequest(Operation.CANCEL, "cancelled by " + client(exchange)),
+            id,
+            0,
+            tally::add);
     respond(exchange, id, tally, "cancelled", Optional.empty());
   }
 
@@ -69,22 +72,23 @@ public final class MessageOperationEndpoints {
     Tally tally = new Tally(EnumSet.of(Result.DONE));
     access
         .operations(exchange)
-        .reschedule(id, sendAt, "rescheduled by " + client(exchange), tally::add);
+        .reschedule(id, 0, sendAt, "rescheduled by " + client(exchange), tally::add);
     respond(exchange, id, tally, "rescheduled", Optional.of(sendAt));
   }
 
   void retry(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
     MessageId id = find(exchange);
-    if (!access.canRelease(exchange) && hasHeld(exchange, id)) {
-      throw held();
-    }
     // A delivery that is being sent already needs no change.
     Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
     access
         .operations(exchange)
-        .apply(Action.SEND_NOW, id, 0, "sent now by " + client(exchange), tally::add);
-    respond(exchange, id, tally, "retried", Optional.empty());
+        .apply(
+            new OperationRequest(Operation.RETRY, "retried by " + client(exchange)),
+            id,
+            0,
+            tally::add);
+    respond(exchange, id, tally, RETRIED, Optional.empty());
   }
 
   /**
@@ -96,7 +100,8 @@ public final class MessageOperationEndpoints {
     private long changed;
     private long unchanged;
     private boolean anyClaimed;
-    private boolean anyHeld;
+    private long held;
+    private boolean anyScheduled;
     private boolean anyOpen;
 
     /**
@@ -115,7 +120,8 @@ public final class MessageOperationEndpoints {
         unchanged++;
       }
       anyClaimed |= delivery.result() == Result.CLAIMED;
-      anyHeld |= isHeld(delivery.row());
+      held += delivery.row().delivery().getState() == DeliveryState.HELD ? 1 : 0;
+      anyScheduled |= delivery.result() == Result.SCHEDULED;
       anyOpen |= ShardReader.isOpen(delivery.row().delivery());
     }
   }
@@ -170,28 +176,6 @@ public final class MessageOperationEndpoints {
     return given.isBefore(now) ? now : given;
   }
 
-  private boolean hasHeld(HttpCall exchange, MessageId id) throws ApiException {
-    try (LongReads.Read read = access.beginRead(exchange)) {
-      return hasHeld(access.operable(exchange, read), id);
-    }
-  }
-
-  private static boolean hasHeld(QueueBrowser browser, MessageId id) {
-    int next = 1;
-    while (next > 0) {
-      List<ListedDelivery> page = browser.deliveries(id, next, QueueBrowser.PAGE_MAX);
-      if (page.stream().anyMatch(MessageOperationEndpoints::isHeld)) {
-        return true;
-      }
-      next = page.size() < QueueBrowser.PAGE_MAX ? 0 : page.getLast().seq() + 1;
-    }
-    return false;
-  }
-
-  private static boolean isHeld(ListedDelivery row) {
-    return row.delivery().getState() == DeliveryState.HELD;
-  }
-
   /**
    * Sends the response.
    *
@@ -211,6 +195,9 @@ public final class MessageOperationEndpoints {
           json.writeStringField("id", id.toString());
           json.writeNumberField("changed", tally.changed);
           json.writeNumberField("unchanged", tally.unchanged);
+          if (verb.equals(RETRIED) && tally.held > 0) {
+            json.writeStringField("notice", Operation.heldNotice(tally.held));
+          }
           if (sendAt.isPresent()) {
             json.writeStringField("sendAt", sendAt.get().toString());
           }
@@ -223,8 +210,19 @@ public final class MessageOperationEndpoints {
       return new ApiException(
           HttpStatus.CONFLICT, "Claimed", "the message is being sent and cannot be " + verb);
     }
-    if (tally.anyHeld) {
-      return held();
+    if (tally.held > 0) {
+      return new ApiException(
+          HttpStatus.CONFLICT,
+          "Held",
+          "the message is held and cannot be "
+              + verb
+              + "; an operator can release it with \"mailraft message release\"");
+    }
+    if (tally.anyScheduled) {
+      return new ApiException(
+          HttpStatus.CONFLICT,
+          "Scheduled",
+          "the message waits for its first attempt and cannot be retried; PATCH of its path with a sendAt in the past sends it now");
     }
     if (tally.anyOpen) {
       return new ApiException(
@@ -238,12 +236,5 @@ public final class MessageOperationEndpoints {
         HttpStatus.CONFLICT,
         "Ended",
         "all deliveries of the message have ended; GET of its path returns their states");
-  }
-
-  private static ApiException held() {
-    return new ApiException(
-        HttpStatus.CONFLICT,
-        "Held",
-        "an operator holds the message; an account with the right operate can release it");
   }
 }

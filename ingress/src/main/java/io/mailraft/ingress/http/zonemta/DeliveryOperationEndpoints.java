@@ -1,7 +1,6 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -10,18 +9,25 @@ import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OpenMessage;
+import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.operation.MessageOperations.Result;
 import java.io.IOException;
+import java.time.InstantSource;
+import java.util.EnumSet;
+import java.util.Set;
 
 /** Calls to change a delivery: DELETE /message/{id}/{seq} cancels it, PUT retries it now. */
 final class DeliveryOperationEndpoints {
   private final QueueAccess access;
   private final boolean trusted;
+  private final InstantSource clock;
 
-  DeliveryOperationEndpoints(QueueAccess access, boolean trusted) {
+  DeliveryOperationEndpoints(QueueAccess access, boolean trusted, InstantSource clock) {
     this.access = access;
     this.trusted = trusted;
+    this.clock = clock;
   }
 
   void cancel(HttpCall exchange) throws IOException, QueueException {
@@ -35,21 +41,30 @@ final class DeliveryOperationEndpoints {
     respond(exchange, result);
   }
 
+  /** Retries a delivery. As in ZoneMTA, a scheduled one is sent now, too. */
   void sendNow(HttpCall exchange) throws IOException, QueueException {
-    OpenMessage message = MessageLookup.findForOperation(exchange, access);
-    if (!access.canRelease(exchange) && isHeld(exchange, message.id(), seq(exchange))) {
-      throw new ApiException(
-          HttpStatus.CONFLICT,
-          "Held",
-          "an operator holds the delivery; releasing it requires the right operate");
+    MessageId id = MessageLookup.findForOperation(exchange, access).id();
+    String client = ApiClient.of(exchange, trusted).describe();
+    MessageOperations operations = access.operations(exchange);
+    Result result = operations.retry(id, seq(exchange), Operation.RETRY.reason(client));
+    if (result == Result.SCHEDULED) {
+      Set<Result> results = EnumSet.noneOf(Result.class);
+      operations.reschedule(
+          id,
+          seq(exchange),
+          clock.instant(),
+          "rescheduled by " + client,
+          changed -> results.add(changed.result()));
+      // Another call may have held the delivery meanwhile.
+      result =
+          results.contains(Result.DONE)
+              ? Result.DONE
+              : operations.retry(id, seq(exchange), Operation.RETRY.reason(client));
     }
-    String reason = "sent now by " + ApiClient.of(exchange, trusted).describe();
-    respond(exchange, access.operations(exchange).sendNow(message.id(), seq(exchange), reason));
-  }
-
-  private boolean isHeld(HttpCall exchange, MessageId id, int seq) throws ApiException {
-    return access.operable(exchange, id).deliveries(id, seq, 1).stream()
-        .anyMatch(row -> row.seq() == seq && row.delivery().getState() == DeliveryState.HELD);
+    if (result == Result.HELD) {
+      throw new ApiException(HttpStatus.CONFLICT, "Held", Operation.heldNotice(1));
+    }
+    respond(exchange, result);
   }
 
   private static void respond(HttpCall exchange, Result result) throws IOException {

@@ -41,7 +41,7 @@ public final class ZoneMtaApi {
     this.message = new MessageEndpoint(access, context.heap());
     this.fetch = new FetchEndpoint(access);
     this.suppressions = new SuppressionListEndpoints(context, shared.spools(), suppressions);
-    this.operations = new DeliveryOperationEndpoints(access, context.trusted());
+    this.operations = new DeliveryOperationEndpoints(access, context.trusted(), context.clock());
   }
 
   /** Registers the calls with a server. */

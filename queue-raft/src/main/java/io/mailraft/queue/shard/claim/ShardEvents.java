@@ -9,7 +9,7 @@ import io.mailraft.queue.shard.row.Lane;
  */
 public interface ShardEvents {
 
-  /** Called when a delivery was queued: accepted, returned, released or resumed. */
+  /** Called when a delivery was queued: accepted, returned, due, released or retried. */
   void onQueued(Lane lane, DeliveryId delivery);
 
   /**

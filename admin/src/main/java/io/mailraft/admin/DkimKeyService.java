@@ -7,98 +7,28 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.api.admin.AddDkimKeyRequest;
 import io.mailraft.api.admin.DkimKeyInfo;
-import io.mailraft.api.admin.KeysGrpc;
+import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.ListDkimKeysRequest;
 import io.mailraft.api.admin.ListDkimKeysResponse;
-import io.mailraft.api.admin.ListSecretsRequest;
-import io.mailraft.api.admin.ListSecretsResponse;
 import io.mailraft.api.admin.RemoveDkimKeyRequest;
-import io.mailraft.api.admin.RemoveSecretRequest;
-import io.mailraft.api.admin.RemoveSecretResponse;
 import io.mailraft.api.admin.RotateDkimKeysRequest;
-import io.mailraft.api.admin.SecretInfo;
-import io.mailraft.api.admin.SetSecretRequest;
-import io.mailraft.api.admin.SetSecretResponse;
 import io.mailraft.api.secrets.DkimKeyState;
-import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
-import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.security.dkim.DkimKey;
 import io.mailraft.security.dkim.DkimKeys;
-import io.mailraft.security.secrets.SecretStore;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** gRPC service for secrets and DKIM keys. Never returns or logs them. */
-public final class KeysService extends KeysGrpc.KeysImplBase {
-  private static final Logger LOG = LoggerFactory.getLogger(KeysService.class);
+/** gRPC service for DKIM keys. Never returns or logs a private key. */
+public final class DkimKeyService extends DkimKeysGrpc.DkimKeysImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(DkimKeyService.class);
   private static final int PAGE = 1000;
 
-  private final SecretStore secrets;
   private final DkimKeys keys;
 
-  public KeysService(SecretStore secrets, DkimKeys keys) {
-    this.secrets = secrets;
+  public DkimKeyService(DkimKeys keys) {
     this.keys = keys;
-  }
-
-  @Override
-  public void setSecret(SetSecretRequest request, StreamObserver<SetSecretResponse> observer) {
-    respond(
-        observer,
-        () -> {
-          String name = request.getName();
-          if (!SecretStore.isName(name)) {
-            throw new IllegalArgumentException(
-                "invalid name: a secret has a name of 1 to 100 letters, digits, dots, hyphens and"
-                    + " underscores");
-          }
-          int bytes = request.getValue().size();
-          if (bytes == 0 || bytes > SecretStore.BYTES_MAX) {
-            throw new IllegalArgumentException(
-                "the secret has " + bytes + " bytes; allowed are 1 to " + SecretStore.BYTES_MAX);
-          }
-          secrets.set(name, request.getValue().toByteArray());
-          LOG.info("secret set name={}", name);
-          return SetSecretResponse.getDefaultInstance();
-        });
-  }
-
-  @Override
-  public void removeSecret(
-      RemoveSecretRequest request, StreamObserver<RemoveSecretResponse> observer) {
-    respond(
-        observer,
-        () -> {
-          if (!SecretStore.isName(request.getName()) || !secrets.remove(request.getName())) {
-            throw error(Status.NOT_FOUND, "there is no secret with this name");
-          }
-          LOG.info("secret removed name={}", request.getName());
-          return RemoveSecretResponse.getDefaultInstance();
-        });
-  }
-
-  @Override
-  public void listSecrets(
-      ListSecretsRequest request, StreamObserver<ListSecretsResponse> observer) {
-    respond(
-        observer,
-        () -> {
-          List<Row<SealedSecret>> rows = secrets.list(request.getAfter(), PAGE + 1);
-          ListSecretsResponse.Builder response =
-              ListSecretsResponse.newBuilder().setMore(rows.size() > PAGE);
-          rows.stream()
-              .limit(PAGE)
-              .forEach(
-                  row ->
-                      response.addSecrets(
-                          SecretInfo.newBuilder()
-                              .setName(row.key())
-                              .setChangedMillis(row.writtenMillis())));
-          return response.build();
-        });
   }
 
   private static String domain(String text) {

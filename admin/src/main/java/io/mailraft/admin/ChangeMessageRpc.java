@@ -1,0 +1,74 @@
+package io.mailraft.admin;
+
+import io.mailraft.admin.call.DeliveryStateNames;
+import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ChangeMessageResponse;
+import io.mailraft.api.admin.ChangedDelivery;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.MessageOperations;
+import java.util.Locale;
+import java.util.NoSuchElementException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Call of the admin API that applies an operation to the deliveries of one message. */
+final class ChangeMessageRpc {
+  private static final Logger LOG = LoggerFactory.getLogger(ChangeMessageRpc.class);
+  private static final int LISTED_MAX = 1000;
+
+  private final MessageOperations operations;
+  private final ChangeMessageResponse.Builder answer = ChangeMessageResponse.newBuilder();
+  private long held;
+
+  /** Creates the handler of one request. */
+  ChangeMessageRpc(MessageOperations operations) {
+    this.operations = operations;
+  }
+
+  ChangeMessageResponse handle(ChangeMessageRequest request) throws QueueException {
+    MessageId id = MessageId.parse(request.getId());
+    Operation operation = Operation.of(request.getAction());
+    String reason = operation.reason(request.getAuthor() + ": " + request.getReason());
+    operations.apply(
+        new OperationRequest(
+            operation, reason, request.getZone(), request.getText(), request.getNotify()),
+        id,
+        request.getSeq(),
+        this::add);
+    if (answer.getDeliveriesCount() == 0) {
+      throw new NoSuchElementException(
+          "no delivery "
+              + request.getId()
+              + (request.getSeq() == 0 ? "" : " " + request.getSeq())
+              + " found; the id is unknown, or its record has expired");
+    }
+    LOG.info(
+        "deliveries changed message={} deliveries={} action=\"{}\"",
+        id,
+        answer.getChanged() + answer.getUnchanged(),
+        reason);
+    return answer.setId(id.toString()).setNotice(Operation.heldNotice(held)).build();
+  }
+
+  private void add(MessageOperations.Changed changed) {
+    if (changed.result() == MessageOperations.Result.DONE) {
+      answer.setChanged(answer.getChanged() + 1);
+    } else {
+      answer.setUnchanged(answer.getUnchanged() + 1);
+    }
+    if (changed.result() == MessageOperations.Result.HELD) {
+      held++;
+    }
+    if (answer.getDeliveriesCount() < LISTED_MAX) {
+      answer.addDeliveries(
+          ChangedDelivery.newBuilder()
+              .setSeq(changed.row().seq())
+              .setRecipient(changed.row().delivery().getAddress())
+              .setResult(changed.result().name().toLowerCase(Locale.ROOT))
+              .setState(DeliveryStateNames.state(changed.row())));
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package io.mailraft.admin;
+
+import static io.mailraft.admin.call.ErrorStatus.respond;
+
+import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.check.DomainCheck;
+import io.mailraft.admin.check.RecipientProbe;
+import io.mailraft.admin.diagnose.CheckRpc;
+import io.mailraft.admin.diagnose.ProbeRpc;
+import io.mailraft.admin.diagnose.RouteRpc;
+import io.mailraft.admin.document.ReplyRpc;
+import io.mailraft.admin.document.RewritingRpc;
+import io.mailraft.admin.document.ScriptRpc;
+import io.mailraft.api.admin.CheckDomainRequest;
+import io.mailraft.api.admin.CheckDomainResponse;
+import io.mailraft.api.admin.DiagnosticsGrpc;
+import io.mailraft.api.admin.ProbeRequest;
+import io.mailraft.api.admin.ProbeResponse;
+import io.mailraft.api.admin.RouteRequest;
+import io.mailraft.api.admin.RouteResponse;
+import io.mailraft.api.admin.TestReplyRequest;
+import io.mailraft.api.admin.TestReplyResponse;
+import io.mailraft.api.admin.TestRewritingRequest;
+import io.mailraft.api.admin.TestRewritingResponse;
+import io.mailraft.api.admin.TestScriptRequest;
+import io.mailraft.api.admin.TestScriptResponse;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.delivery.reply.RuleClassifier;
+import io.mailraft.router.Router;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** gRPC service for checks and trials, which send no mail and change nothing. */
+public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
+  private final MailraftConfig config;
+  private final Supplier<Router> router;
+  private final Predicate<String> mayChooseZone;
+  private final CheckRpc check;
+  private final ProbeRpc probe;
+  private final ReplyRpc replies;
+  private final RewritingRpc rewriting;
+
+  /**
+   * Creates the service of a node.
+   *
+   * @param router router that the listeners use at present
+   * @param mayChooseZone whether an account may choose the zone of its messages
+   * @param replies classifier of refusals
+   * @param rewriting trial of the rules that rewrite mail
+   */
+  public DiagnosticsService(
+      MailraftConfig config,
+      Supplier<Router> router,
+      Predicate<String> mayChooseZone,
+      DomainCheck check,
+      RecipientProbe probe,
+      RuleClassifier replies,
+      RewritingRpc rewriting) {
+    this.config = config;
+    this.router = router;
+    this.mayChooseZone = mayChooseZone;
+    this.check = new CheckRpc(check);
+    this.probe = new ProbeRpc(probe);
+    this.replies = new ReplyRpc(replies);
+    this.rewriting = rewriting;
+  }
+
+  @Override
+  public void route(RouteRequest request, StreamObserver<RouteResponse> observer) {
+    respond(
+        observer, () -> new RouteRpc(config.smtp(), router.get(), mayChooseZone).handle(request));
+  }
+
+  @Override
+  public void checkDomain(
+      CheckDomainRequest request, StreamObserver<CheckDomainResponse> observer) {
+    respond(observer, () -> check.handle(request));
+  }
+
+  @Override
+  public void probe(ProbeRequest request, StreamObserver<ProbeResponse> observer) {
+    respond(observer, () -> probe.handle(request));
+  }
+
+  @Override
+  public void testReply(TestReplyRequest request, StreamObserver<TestReplyResponse> observer) {
+    respond(observer, () -> ComputePool.SHARED.run("reply rules", () -> replies.handle(request)));
+  }
+
+  @Override
+  public void testRewriting(
+      TestRewritingRequest request, StreamObserver<TestRewritingResponse> observer) {
+    respond(observer, () -> ComputePool.SHARED.run("rewriting", () -> rewriting.handle(request)));
+  }
+
+  @Override
+  public void testScript(TestScriptRequest request, StreamObserver<TestScriptResponse> observer) {
+    respond(observer, () -> ComputePool.SHARED.run("script", () -> ScriptRpc.handle(request)));
+  }
+}

@@ -1,0 +1,90 @@
+package io.mailraft.ops.command;
+
+import com.google.protobuf.MessageOrBuilder;
+import io.grpc.MethodDescriptor;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
+import java.io.PrintWriter;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.RunLast;
+
+/**
+ * Base of the commands that call the admin API. A subclass is one command, or a group whose methods
+ * are commands. Each command gets the {@link ServerOptions}. The first call opens the connection,
+ * and the end of the command closes it.
+ */
+public abstract class AdminCommand extends BaseCommand {
+  private static final String SERVER = "server";
+
+  /** Adds the options that select a node to all commands of this kind, from this one down. */
+  public static void addServerOptions(CommandLine command) {
+    Object definition = command.getCommand();
+    boolean callsNode =
+        definition instanceof Method method
+            ? AdminCommand.class.isAssignableFrom(method.getDeclaringClass())
+            : definition instanceof AdminCommand && command.getSubcommands().isEmpty();
+    if (callsNode) {
+      command.addMixin(SERVER, new ServerOptions(command));
+    }
+    command.getSubcommands().values().forEach(AdminCommand::addServerOptions);
+  }
+
+  /** Runs the selected command of any kind, closes its connection, and returns its exit status. */
+  public static int execute(ParseResult parsed) {
+    try {
+      return new RunLast().execute(parsed);
+    } finally {
+      server(parsed).ifPresent(ServerOptions::close);
+    }
+  }
+
+  private static Optional<ServerOptions> server(ParseResult parsed) {
+    CommandSpec selected = parsed.asCommandLineList().getLast().getCommandSpec();
+    return Optional.ofNullable(selected.mixins().get(SERVER))
+        .map(mixin -> (ServerOptions) mixin.userObject());
+  }
+
+  private ServerOptions server() {
+    return server(commandLine().getParseResult()).orElseThrow();
+  }
+
+  /** Returns the client of the selected node, for streams and for calls with another timeout. */
+  public final AdminClient client() {
+    return server().client();
+  }
+
+  /** Returns the value of {@code --timeout}. */
+  public final Duration timeout() {
+    return server().timeout();
+  }
+
+  /** Returns whether the output is JSON. */
+  public final boolean json() {
+    return server().json();
+  }
+
+  /**
+   * Calls a method, like {@code ClusterGrpc.getStatusMethod()}.
+   *
+   * @throws AdminException if the node cannot be reached or rejects the request; a command that
+   *     does not catch it ends with its message and the fitting exit status
+   */
+  public final <Q, R> R rpc(MethodDescriptor<Q, R> method, Q request) throws AdminException {
+    return client().call(method, request, timeout());
+  }
+
+  /** Prints a response as JSON if that was requested, and otherwise as text. */
+  public final void output(MessageOrBuilder response, Consumer<PrintWriter> text) {
+    if (json()) {
+      out().println(ConsoleText.json(response));
+    } else {
+      text.accept(out());
+    }
+  }
+}

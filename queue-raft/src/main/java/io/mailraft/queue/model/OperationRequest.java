@@ -1,0 +1,81 @@
+package io.mailraft.queue.model;
+
+import io.mailraft.api.log.DeliveryOperation;
+import io.mailraft.api.log.OperationKind;
+import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.StoredDelivery;
+
+/**
+ * An operation with its parameters.
+ *
+ * @param reason author and reason, at most 1,000 characters; stored in the timeline, with held
+ *     deliveries, and as the last reply of cancelled ones
+ * @param zone for {@code MOVE}: the new zone; otherwise empty
+ * @param text for {@code BOUNCE}: the reason that the senders get; otherwise empty
+ * @param notifies for {@code CANCEL}: whether the senders are notified; otherwise false
+ */
+public record OperationRequest(
+    Operation operation, String reason, String zone, String text, boolean notifies) {
+  /** Reply that the sender of bounced mail gets, before the text of the operator (RFC 3463). */
+  private static final String REFUSED = "554 5.7.1 ";
+
+  /**
+   * Checks the parameters.
+   *
+   * @throws IllegalArgumentException if one does not fit the operation; the message names its field
+   *     in the admin API
+   */
+  public OperationRequest {
+    if ((operation == Operation.MOVE) == zone.isEmpty()) {
+      throw new IllegalArgumentException(
+          zone.isEmpty()
+              ? "zone: the new zone is required"
+              : "zone: only \"move\" has a new zone; use selection.zones to select mail");
+    }
+    if ((operation == Operation.BOUNCE) == text.isEmpty()) {
+      throw new IllegalArgumentException(
+          text.isEmpty()
+              ? "text: the reason for the senders is required"
+              : "text: only \"bounce\" has a text for the senders");
+    }
+    if (notifies && operation != Operation.CANCEL) {
+      throw new IllegalArgumentException("notify: only possible for \"cancel\"");
+    }
+  }
+
+  /** Creates the request for an operation without parameters. */
+  public OperationRequest(Operation operation, String reason) {
+    this(operation, reason, "", "", false);
+  }
+
+  /** Returns whether the request would change a delivery. */
+  public boolean changes(StoredDelivery delivery) {
+    return operation.changes(delivery) && !isFulfilledBy(delivery);
+  }
+
+  /**
+   * Returns whether a delivery is in the requested state. Always false if the operation {@linkplain
+   * Operation#queues queues}, because that state does not last.
+   */
+  public boolean isFulfilledBy(StoredDelivery delivery) {
+    return switch (operation) {
+      case HOLD -> delivery.getState() == DeliveryState.HELD;
+      case MOVE -> delivery.getZone().equals(zone);
+      case BOUNCE ->
+          delivery.getState() == DeliveryState.END_BOUNCED
+              && delivery.getReply().equals(REFUSED + text);
+      case CANCEL -> delivery.getState() == DeliveryState.END_CANCELLED;
+      case RELEASE, RETRY -> false;
+    };
+  }
+
+  /** Returns the log record, without deliveries. */
+  public DeliveryOperation.Builder toRecord() {
+    return DeliveryOperation.newBuilder()
+        .setKind(OperationKind.valueOf(operation.name()))
+        .setReason(reason)
+        .setNotify(notifies)
+        .setText(text.isEmpty() ? "" : REFUSED + text)
+        .setZone(zone);
+  }
+}
