@@ -85,9 +85,9 @@ public final class Suspensions {
         .targets()
         .all()
         .forEach(
-            (target, order) -> {
-              if (order.isActive() && order.site().isEmpty()) {
-                active.put(target, order);
+            (target, suspension) -> {
+              if (suspension.isActive() && suspension.site().isEmpty()) {
+                active.put(target, suspension);
               }
             });
     return active;
@@ -134,7 +134,7 @@ public final class Suspensions {
         .sum();
   }
 
-  private boolean put(SuspensionTarget target, Suspension order) throws QueueException {
+  private boolean put(SuspensionTarget target, Suspension suspension) throws QueueException {
     SuspendedTargets targets = stateMachine.current().targets();
     if (target.kind() == Kind.ZONE) {
       if (targets.zones().size() >= ZONES_MAX && find(target).isEmpty()) {
@@ -156,14 +156,15 @@ public final class Suspensions {
             SuspendedTargets.NAMESPACE,
             target.key(),
             current -> {
-              // A domain that was suspended with its site gets the order of the operator.
+              // A domain that was suspended with its site gets the suspension of the operator.
               boolean kept =
                   current
                       .filter(
                           old ->
-                              old.isActive() && (old.site().isEmpty() || !order.site().isEmpty()))
+                              old.isActive()
+                                  && (old.site().isEmpty() || !suspension.site().isEmpty()))
                       .isPresent();
-              return kept ? current : Optional.of(order);
+              return kept ? current : Optional.of(suspension);
             })
         .changed();
   }
@@ -176,9 +177,9 @@ public final class Suspensions {
    * @throws QueueException as for {@link #suspend}
    */
   public void suspendWithSite(String domain, String site) throws QueueException {
-    Optional<Suspension> order = find(new SuspensionTarget(Kind.SITE, site));
-    if (order.isPresent()) {
-      put(new SuspensionTarget(Kind.DOMAIN, domain), order.get().ofSite(site));
+    Optional<Suspension> suspension = find(new SuspensionTarget(Kind.SITE, site));
+    if (suspension.isPresent()) {
+      put(new SuspensionTarget(Kind.DOMAIN, domain), suspension.get().ofSite(site));
     }
   }
 
@@ -241,15 +242,15 @@ public final class Suspensions {
 
   private static Optional<Step> next(
       Map.Entry<SuspensionTarget, Suspension> entry, SuspendedTargets targets, long nowMillis) {
-    Suspension order = entry.getValue();
-    if (!order.isActive()) {
-      return nowMillis - order.endedMillis() > ENDED_KEPT.toMillis()
+    Suspension suspension = entry.getValue();
+    if (!suspension.isActive()) {
+      return nowMillis - suspension.endedMillis() > ENDED_KEPT.toMillis()
           ? Optional.of(Step.FORGET)
           : Optional.empty();
     }
     boolean siteResumed =
-        !order.site().isEmpty() && targets.find(Kind.SITE, order.site()).isEmpty();
-    return order.isOver(nowMillis) || siteResumed ? Optional.of(Step.END) : Optional.empty();
+        !suspension.site().isEmpty() && targets.find(Kind.SITE, suspension.site()).isEmpty();
+    return suspension.isOver(nowMillis) || siteResumed ? Optional.of(Step.END) : Optional.empty();
   }
 
   /**

@@ -263,7 +263,7 @@ class QueueBrowserTest {
       for (String node : cluster.peers().keySet()) {
         cluster.sink(node).manner(Manner.HOLD);
       }
-      assertThat(operations.apply(new OperationRequest(Operation.RELEASE, "resumed"), id, 0))
+      assertThat(operations.apply(new OperationRequest(Operation.RELEASE, "released"), id, 0))
           .extracting(MessageOperations.Changed::result)
           .containsExactly(Result.DONE, Result.DONE, Result.ENDED);
       await("claims", () -> browser.zone(ZONE).claimed() == 2);

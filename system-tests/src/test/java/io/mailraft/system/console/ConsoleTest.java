@@ -180,7 +180,7 @@ class ConsoleTest {
     console.call(
         "POST",
         "suspensions",
-        "{'order': 'ZONE_SUSPEND', 'kind': 'domain', 'zone': 'example.org',"
+        "{'target': {'domain': 'example.org'},"
             + " 'reason': 'refuses our mail', 'duration': '2h'}");
     console.call(
         "POST",
