@@ -290,7 +290,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
 
   /**
    * Starts the tasks of operations that need one, if this node leads the control group. Called
-   * periodically; does not block.
+   * periodically.
    */
   public void reviewIfLeading() throws QueueException {
     boolean due =

@@ -1,11 +1,10 @@
-package io.mailraft.node.access;
+package io.mailraft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.testkit.FreePorts;
 import java.nio.file.Files;
