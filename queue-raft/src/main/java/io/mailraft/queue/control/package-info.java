@@ -28,8 +28,8 @@
  * <h2>Threads</h2>
  *
  * Records are applied on the apply thread of the group. Listeners are called on that thread and
- * must not block. {@code LeaseExpirer} has a platform thread. {@code AssignmentFollower} has a thread
- * of its own, because it may parse a large document.
+ * must not block. {@code LeaseExpirer} has a platform thread. {@code AssignmentFollower} has a
+ * thread of its own, because it may parse a large document.
  *
  * <h2>Failure</h2>
  *

@@ -21,7 +21,7 @@ class AlertPagesTest {
   /** The name of the page follows from that of the alert, so that nobody has to search for it. */
   @Test
   void each_alert_has_its_page_and_each_page_its_alert() throws Exception {
-    String rules = Files.readString(Path.of("monitoring", "alerts.yml"));
+    String rules = Files.readString(Path.of("..", "ops", "monitoring", "alerts.yml"));
     Map<String, String> runbooks = new TreeMap<>();
     Matcher alerts = ALERT_WITH_RUNBOOK.matcher(rules);
     while (alerts.find()) {

@@ -319,7 +319,7 @@ class MetricsTest {
             .collect(Collectors.toSet());
     for (String file : List.of("grafana-dashboard.json", "alerts.yml")) {
       Set<String> used = new TreeSet<>();
-      Matcher names = METRIC.matcher(Files.readString(Path.of("monitoring", file)));
+      Matcher names = METRIC.matcher(Files.readString(Path.of("..", "ops", "monitoring", file)));
       while (names.find()) {
         used.add(names.group());
       }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks of the alert rules and the dashboard with Prometheus' own tool. */
 class MonitoringFilesTest {
-  private static final Path DIRECTORY = Path.of("monitoring");
+  private static final Path DIRECTORY = Path.of("..", "ops", "monitoring");
 
   @BeforeAll
   static void findPromtool() throws Exception {
