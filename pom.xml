@@ -68,6 +68,7 @@
     <jackson.version>2.21.9</jackson.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jdkim.version>0.5</jdkim.version>
+    <commons-io.version>2.20.0</commons-io.version>
     <jmustache.version>1.16</jmustache.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -513,6 +514,12 @@
         <groupId>org.apache.james.jdkim</groupId>
         <artifactId>apache-jdkim-library</artifactId>
         <version>${jdkim.version}</version>
+      </dependency>
+      <!-- For the MIME parser of jDKIM. Libraries of the tests need this newer version. -->
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>com.standardwebhooks</groupId>
