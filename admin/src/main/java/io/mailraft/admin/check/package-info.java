@@ -6,7 +6,7 @@
  * {@link io.mailraft.admin.check.DomainCheck} combines the checks of a domain: sources, SPF, DKIM,
  * DMARC, MX and, if there is a message, its header. Each {@link io.mailraft.admin.check.Finding}
  * says what receivers do and which record to publish. {@code SpfEvaluation} evaluates SPF records
- * as receivers do (RFC 7208).
+ * as receivers do (RFC 7208). {@code DkimSample} has jDKIM verify a signature of each RSA key.
  *
  * <p>{@link io.mailraft.admin.check.DomainMonitor} checks the domains that send mail once a day.
  *

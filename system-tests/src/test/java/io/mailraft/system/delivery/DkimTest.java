@@ -145,6 +145,20 @@ class DkimTest {
   }
 
   @Test
+  void the_check_of_a_domain_verifies_a_signature_against_the_published_record() {
+    Map.Entry<String, String> record =
+        publish(run(0, "dkim", "generate", "checked.example")).entrySet().iterator().next();
+    String name = record.getKey();
+    // The status is 1 because the domain has no other records.
+    assertThat(run(1, "check", "checked.example"))
+        .contains(name + " matches the key, and verifies a signature");
+
+    dns.forget(name).txt(name, record.getValue().replace("k=rsa", "h=sha1"));
+    assertThat(run(1, "check", "checked.example"))
+        .contains(name + " has the key, but does not verify a signature", "inappropriate hash");
+  }
+
+  @Test
   void mail_is_signed_as_soon_as_the_record_of_a_new_key_is_visible() throws Exception {
     String unsigned = new String(deliver("m1", "a@shop.example", "x\r\n").content(), ISO_8859_1);
     assertThat(unsigned).doesNotContain("DKIM-Signature");
