@@ -181,7 +181,7 @@ class ConsoleTest {
         "POST",
         "suspensions",
         "{'target': {'domain': 'example.org'},"
-            + " 'reason': 'refuses our mail', 'duration': '2h'}");
+            + " 'reason': 'refuses our mail', 'durationMillis': 7200000}");
     console.call(
         "POST",
         "operations",
