@@ -2,8 +2,6 @@ package io.mailraft.admin;
 
 import static io.mailraft.admin.call.ErrorStatus.error;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -20,6 +18,7 @@ import io.mailraft.config.hook.EventTypes;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.feedback.webhook.EventSelector;
 import io.mailraft.ingress.http.v1.events.EventJson;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.EventPage;
 import io.mailraft.queue.model.MessageEvent;
@@ -31,7 +30,6 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -44,7 +42,6 @@ final class EventReader {
   private static final int PAGE = 200;
   private static final Duration WAIT = Duration.ofSeconds(1);
   private static final Duration MESSAGE_INTERVAL = Duration.ofMillis(200);
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final Queue queue;
   private final EventJson json;
@@ -181,16 +178,12 @@ final class EventReader {
 
   private Event event(String id, MessageEvent event) throws IOException {
     StoredEvent what = event.what();
-    StringWriter text = new StringWriter();
-    try (JsonGenerator generator = JSON.createGenerator(text)) {
-      json.write(generator, event, id);
-    }
     MessageId message = event.message().id();
     return Event.newBuilder()
         .setId(id)
         .setType(EventNames.of(what))
         .setTimeMillis(what.getStampMillis())
-        .setJson(text.toString())
+        .setJson(Json.text(generator -> json.write(generator, event, id)))
         .setMessage(message.equals(MessageId.CLUSTER) ? "" : message.toString())
         .setSeq(what.getSeq())
         .setRecipient(event.recipient())

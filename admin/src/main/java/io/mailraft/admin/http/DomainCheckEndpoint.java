@@ -15,11 +15,13 @@ import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** GET /v1/domains/{domain}/check: checks a sender domain against the requirements of receivers. */
 public final class DomainCheckEndpoint implements BlockingCalls.Call {
@@ -60,27 +62,9 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
     List<Finding> findings = limited(exchange.clientName(), domain);
     exchange.json(
         HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("domain", domain);
-          json.writeBooleanField("failed", DomainCheck.failed(findings));
-          json.writeArrayFieldStart("checks");
-          for (Finding finding : findings) {
-            json.writeStartObject();
-            json.writeStringField("status", finding.status().name().toLowerCase(Locale.ROOT));
-            json.writeStringField("topic", finding.topic());
-            json.writeStringField("text", finding.text());
-            if (!finding.consequence().isEmpty()) {
-              json.writeStringField("consequence", finding.consequence());
-            }
-            if (finding.remedy().isPresent()) {
-              json.writeStringField("remedy", finding.remedy().get());
-            }
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-          json.writeEndObject();
-        });
+        Json.of(
+            new Result(
+                domain, DomainCheck.failed(findings), findings.stream().map(Check::of).toList())));
   }
 
   private List<Finding> limited(String client, String domain) throws ApiException {
@@ -97,6 +81,24 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
       return check.check(domain, Optional.empty());
     } finally {
       limiter.release(client);
+    }
+  }
+
+  private record Result(String domain, boolean failed, List<Check> checks) {}
+
+  private record Check(
+      String status,
+      String topic,
+      String text,
+      @Nullable String consequence,
+      @Nullable String remedy) {
+    static Check of(Finding finding) {
+      return new Check(
+          finding.status().name().toLowerCase(Locale.ROOT),
+          finding.topic(),
+          finding.text(),
+          finding.consequence().isEmpty() ? null : finding.consequence(),
+          finding.remedy().orElse(null));
     }
   }
 }

@@ -1,7 +1,5 @@
 package io.mailraft.admin.http;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
@@ -16,11 +14,10 @@ import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.json.JsonMessages;
 import io.mailraft.mail.InputException;
+import io.mailraft.policy.json.Json;
 import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -52,7 +49,6 @@ final class LiveEndpoint implements BlockingCalls.Call {
   private static final Duration STREAM_MAX = Duration.ofMinutes(10);
 
   private static final MediaType EVENTS = MediaType.create("text", "event-stream");
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final LocalCalls calls;
 
@@ -145,7 +141,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
     HttpStatus status = HttpStatus.OK;
     String response;
     try {
-      response = json(json -> JsonMessages.write(json, calls.get(shared.call())));
+      response = Json.text(json -> JsonMessages.write(json, calls.get(shared.call())));
     } catch (StatusRuntimeException e) {
       Status failure = e.getStatus();
       status = StatusProblem.status(failure.getCode());
@@ -161,7 +157,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
     String body = response;
     return Event.of(
         "data: "
-            + json(
+            + Json.text(
                 json -> {
                   json.writeStartObject();
                   json.writeStringField("call", shared.call());
@@ -171,16 +167,6 @@ final class LiveEndpoint implements BlockingCalls.Call {
                   json.writeEndObject();
                 })
             + "\n\n");
-  }
-
-  private static String json(HttpCall.JsonBody content) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      content.writeTo(json);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot write JSON to memory", e);
-    }
-    return text.toString();
   }
 
   private static void write(OutputStream out, String text) throws IOException {

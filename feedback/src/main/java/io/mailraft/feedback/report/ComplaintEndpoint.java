@@ -22,6 +22,7 @@ import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageSummary;
@@ -91,13 +92,9 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
     recorder.complaint(message.get(), delivery, complaint.reason());
     exchange.json(
         HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("id", message.get().id().toString());
-          json.writeNumberField("seq", delivery.seq());
-          json.writeStringField("recipient", delivery.delivery().getAddress());
-          json.writeEndObject();
-        });
+        Json.of(
+            new Recorded(
+                message.get().id().toString(), delivery.seq(), delivery.delivery().getAddress())));
   }
 
   private static ApiException notFound(String text) {
@@ -154,4 +151,6 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
     } while (page.size() == QueueBrowser.PAGE_MAX);
     return Optional.empty();
   }
+
+  private record Recorded(String id, int seq, String recipient) {}
 }

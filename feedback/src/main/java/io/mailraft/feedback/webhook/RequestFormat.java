@@ -1,7 +1,5 @@
 package io.mailraft.feedback.webhook;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
 import io.mailraft.api.StandardWebhooks;
@@ -9,10 +7,8 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.ingress.http.v1.events.EventJson;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.query.StreamPage;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -22,7 +18,6 @@ import java.util.List;
 
 /** Formats of requests: Standard Webhooks, and the form that ZoneMTA sends for each bounce. */
 final class RequestFormat {
-  private static final JsonFactory JSON = new JsonFactory();
   private static final String ID_PREFIX = "msg_";
   private static final int ID_BYTES = 16;
   private static final int SEQ_DIGITS = 3;
@@ -58,7 +53,7 @@ final class RequestFormat {
         item.shard(),
         item.event().what().getStampMillis(),
         switch (format) {
-          case STANDARD -> json(json -> events.write(json, item.event(), item.id()));
+          case STANDARD -> Json.bytes(json -> events.write(json, item.event(), item.id()));
           case ZONEMTA ->
               form(
                   item.event().message().id().toString(),
@@ -78,7 +73,7 @@ final class RequestFormat {
         id,
         0,
         untilMillis,
-        json(
+        Json.bytes(
             json -> {
               json.writeStartObject();
               json.writeStringField("id", id);
@@ -119,7 +114,7 @@ final class RequestFormat {
         id,
         0,
         now.toEpochMilli(),
-        json(
+        Json.bytes(
             json -> {
               json.writeStartObject();
               json.writeStringField("id", id);
@@ -162,21 +157,6 @@ final class RequestFormat {
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("no SHA-256", e);
     }
-  }
-
-  /** Writer of a JSON value. */
-  private interface JsonWriter {
-    void write(JsonGenerator json) throws IOException;
-  }
-
-  private static byte[] json(JsonWriter writer) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (JsonGenerator json = JSON.createGenerator(out)) {
-      writer.write(json);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e); // The output is in memory.
-    }
-    return out.toByteArray();
   }
 
   private static byte[] form(

@@ -1,7 +1,5 @@
 package io.mailraft.ingress.http;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
@@ -22,15 +20,13 @@ import io.mailraft.api.admin.WhoAmIResponse;
 import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.ingress.http.server.RequestEnd;
 import io.mailraft.ingress.json.JsonMessages;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.auth.ConsoleSessions;
 import io.mailraft.security.auth.ConsoleSessions.Session;
 import io.mailraft.security.auth.ConsoleSessions.Token;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +45,6 @@ public final class SessionCalls {
    */
   static final String CONSOLE_HEADER = "x-mailraft-console";
 
-  private static final JsonFactory JSON = new JsonFactory();
   private static final String COOKIE = "mailraft-session";
   private static final int BODY_BYTES_MAX = 4096;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -168,17 +163,7 @@ public final class SessionCalls {
                     token.text(),
                     ConsoleSessions.SESSION_TTL.toSeconds()))
             .build(),
-        HttpData.ofUtf8(json(body.build())));
-  }
-
-  private static String json(WhoAmIResponse message) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      JsonMessages.write(json, message);
-    } catch (IOException e) {
-      throw new UncheckedIOException("a string accepts all text", e);
-    }
-    return text.toString();
+        HttpData.ofUtf8(Json.text(json -> JsonMessages.write(json, body.build()))));
   }
 
   private HttpResponse end(ServiceRequestContext context, HttpRequest request) {

@@ -8,6 +8,12 @@ import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
@@ -24,6 +30,7 @@ import java.util.function.Supplier;
 public final class JsonReader implements AutoCloseable {
   private static final int DEPTH_MAX = 16;
   private static final int NUMBER_CHARS_MAX = 32;
+  private static final TextForm SHORT_INTEGER = TextForm.digits(9);
 
   /** Limit of the characters in memory: all string values, field names and overhead. */
   private static final int MEMORY_CHARS_MAX = 4 << 20;
@@ -256,6 +263,44 @@ public final class JsonReader implements AutoCloseable {
   /** Returns the current number as it is written. */
   public String numberText() throws IOException {
     return parser.getText();
+  }
+
+  /**
+   * Reads the current value into memory. The caller must limit the size of the document. A number
+   * keeps its written form: unless it is a short integer, its node holds a {@link RawValue}.
+   *
+   * @param stringCharsMax limit of each string, in characters
+   * @throws InputException if the document is invalid or a string is too long
+   */
+  public JsonNode tree(int stringCharsMax) throws IOException {
+    JsonNodeFactory nodes = JsonNodeFactory.instance;
+    return switch (token) {
+      case START_OBJECT -> {
+        ObjectNode object = nodes.objectNode();
+        while (next() != JsonToken.END_OBJECT) {
+          String name = name();
+          next();
+          object.set(name, tree(stringCharsMax));
+        }
+        yield object;
+      }
+      case START_ARRAY -> {
+        ArrayNode array = nodes.arrayNode();
+        while (next() != JsonToken.END_ARRAY) {
+          array.add(tree(stringCharsMax));
+        }
+        yield array;
+      }
+      case VALUE_STRING -> nodes.textNode(text().string(stringCharsMax));
+      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
+          SHORT_INTEGER.matches(numberText())
+              ? nodes.numberNode(parser.getIntValue())
+              : nodes.rawValueNode(new RawValue(numberText()));
+      case VALUE_TRUE, VALUE_FALSE -> nodes.booleanNode(token == JsonToken.VALUE_TRUE);
+      case VALUE_NULL -> nodes.nullNode();
+      case NOT_AVAILABLE, END_OBJECT, END_ARRAY, FIELD_NAME, VALUE_EMBEDDED_OBJECT ->
+          throw invalid("a value is required");
+    };
   }
 
   /** Checks that nothing follows the document. */

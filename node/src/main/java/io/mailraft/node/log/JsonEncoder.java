@@ -6,8 +6,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -22,8 +22,6 @@ import org.slf4j.event.KeyValuePair;
 final class JsonEncoder extends EncoderBase<ILoggingEvent> {
   private static final byte[] NONE = new byte[0];
 
-  private final JsonFactory json = new JsonFactory();
-
   @Override
   public byte[] headerBytes() {
     return NONE;
@@ -33,7 +31,7 @@ final class JsonEncoder extends EncoderBase<ILoggingEvent> {
   public byte[] encode(ILoggingEvent event) {
     // To characters first: an unpaired surrogate then becomes a question mark instead of an error.
     StringWriter line = new StringWriter(512);
-    try (JsonGenerator out = json.createGenerator(line)) {
+    try (JsonGenerator out = Json.generator(line)) {
       out.writeStartObject();
       out.writeStringField("time", event.getInstant().toString());
       out.writeStringField("level", event.getLevel().toString());

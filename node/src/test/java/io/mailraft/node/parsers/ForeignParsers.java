@@ -400,7 +400,7 @@ final class ForeignParsers {
             .within(json("[{'a':…}]"), JSON_VALUES)
             .shapes("[«{},»{}]"),
         ofBytes("template-data", BatchParsers::merge)
-            .covers("JsonTree TemplateMerger")
+            .covers("TemplateMerger MergeData")
             .refusesWith(InputException.class)
             .example(json("{'text':'{{a}}','data':{'a':1}}"))
             .within(json("{'text':'{{a}}{{#a}}{{.}}{{/a}}','data':{'a':…}}"), JSON_VALUES),
@@ -807,7 +807,7 @@ final class ForeignParsers {
                 json("'remove_headers':{«'№':0,»'a':0}"),
                 json("'add_rcpt':[«'№@b.c',»'a@b.c']")),
         ofBytes("hook-answer", HookParsers::policyAnswer)
-            .covers("PolicyAnswer")
+            .covers("PolicyAnswer Json")
             .refusesWith(IOException.class)
             .example(json("{'action':'refuse','code':550,'text':'No'}"))
             .special(JSON, "…")

@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.hook.HttpHookConfig.Event;
 import io.mailraft.plugin.AttemptHook;
@@ -11,7 +11,6 @@ import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryAttempt;
 import io.mailraft.plugin.DeliveryOutcome;
 import io.mailraft.plugin.HeaderHook;
-import io.mailraft.plugin.HeaderSection;
 import io.mailraft.plugin.LoginResult;
 import io.mailraft.plugin.Message;
 import io.mailraft.plugin.OutcomeHook;
@@ -19,11 +18,10 @@ import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
 import io.mailraft.policy.http.HookClient;
+import io.mailraft.policy.json.Json;
 import io.mailraft.security.secrets.StoredSecrets;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.http.HttpRequest;
-import java.util.List;
 import java.util.Locale;
 
 /**
@@ -38,11 +36,6 @@ final class HttpPolicy implements AutoCloseable {
 
   private final HookClient client;
 
-  /** Writer of the fields of a request. */
-  private interface Fields {
-    void writeTo(JsonGenerator json) throws IOException;
-  }
-
   HttpPolicy(HttpHookConfig config, StoredSecrets secrets) {
     this.client = new HookClient(config, secrets);
   }
@@ -50,92 +43,58 @@ final class HttpPolicy implements AutoCloseable {
   /** Returns the hook for an event. */
   Object hook(Event event) {
     return switch (event) {
-      case CONNECT -> (ConnectHook) by -> ask(event, json -> client(json, by)).decision();
+      case CONNECT -> (ConnectHook) by -> decide(request(event, by));
       case AUTH -> (AuthenticationHook) this::authenticate;
-      case SENDER ->
-          (SenderHook)
-              (by, sender) ->
-                  ask(
-                          event,
-                          json -> {
-                            client(json, by);
-                            json.writeStringField("sender", sender);
-                          })
-                      .decision();
+      case SENDER -> (SenderHook) (by, sender) -> decide(request(event, by).put("sender", sender));
       case RECIPIENT ->
           (RecipientHook)
               (by, sender, recipient) ->
-                  ask(
-                          event,
-                          json -> {
-                            client(json, by);
-                            json.writeStringField("sender", sender);
-                            json.writeStringField("recipient", recipient);
-                          })
-                      .decision();
+                  decide(request(event, by).put("sender", sender).put("recipient", recipient));
       case HEADERS -> (HeaderHook) this::headers;
       case ROUTE ->
           (RoutingHook)
               (message, recipient, zone) ->
-                  ask(
-                          event,
-                          json -> {
-                            message(json, message);
-                            json.writeStringField("recipient", recipient);
-                            json.writeStringField("zone", zone);
-                          })
-                      .decision();
+                  decide(request(event, message).put("recipient", recipient).put("zone", zone));
       case ATTEMPT -> (AttemptHook) this::attempt;
       case OUTCOME -> (OutcomeHook) this::outcome;
     };
   }
 
   private Decision headers(Message message) throws IOException {
-    PolicyAnswer answer = ask(Event.HEADERS, json -> message(json, message));
+    PolicyAnswer answer = read(send(request(Event.HEADERS, message)));
     answer.change(message);
     return answer.decision();
   }
 
   private Decision attempt(DeliveryAttempt attempt) throws IOException {
-    return ask(
-            Event.ATTEMPT,
-            json -> {
-              json.writeStringField("id", attempt.messageId());
-              json.writeStringField("account", attempt.account());
-              json.writeStringField("sender", attempt.sender());
-              json.writeStringField("recipient", attempt.recipient());
-              json.writeStringField("zone", attempt.zone());
-              json.writeNumberField("earlierAttempts", attempt.earlierAttempts());
-              list(json, "sources", attempt.sources());
-            })
-        .decision();
+    return decide(
+        request(Event.ATTEMPT)
+            .put("id", attempt.messageId())
+            .put("account", attempt.account())
+            .put("sender", attempt.sender())
+            .put("recipient", attempt.recipient())
+            .put("zone", attempt.zone())
+            .put("earlierAttempts", attempt.earlierAttempts())
+            .putPOJO("sources", attempt.sources()));
   }
 
   private void outcome(DeliveryOutcome outcome) throws IOException {
-    var _ =
-        ask(
-            Event.OUTCOME,
-            json -> {
-              json.writeStringField("id", outcome.messageId());
-              json.writeStringField("account", outcome.account());
-              json.writeStringField("sender", outcome.sender());
-              json.writeStringField("recipient", outcome.recipient());
-              json.writeStringField("zone", outcome.zone());
-              json.writeStringField("result", name(outcome.result()));
-              json.writeStringField("category", outcome.category());
-              json.writeStringField("reply", outcome.reply());
-            });
+    ObjectNode request =
+        request(Event.OUTCOME)
+            .put("id", outcome.messageId())
+            .put("account", outcome.account())
+            .put("sender", outcome.sender())
+            .put("recipient", outcome.recipient())
+            .put("zone", outcome.zone())
+            .put("result", name(outcome.result()))
+            .put("category", outcome.category())
+            .put("reply", outcome.reply());
+    read(send(request)).checkUnchanged();
   }
 
   private LoginResult authenticate(Client by, String user, String password) throws IOException {
     HookClient.Answer answer =
-        send(
-            Event.AUTH,
-            json -> {
-              client(json, by);
-              json.writeStringField("user", user);
-              json.writeStringField("password", password);
-            });
+        send(request(Event.AUTH, by).put("user", user).put("password", password));
     return switch (answer.status()) {
       case UNAUTHORIZED, FORBIDDEN -> LoginResult.REFUSED;
       case NOT_FOUND -> LoginResult.UNKNOWN;
@@ -147,46 +106,35 @@ final class HttpPolicy implements AutoCloseable {
     return constant.name().toLowerCase(Locale.ROOT);
   }
 
-  private static void client(JsonGenerator json, Client client) throws IOException {
-    json.writeObjectFieldStart("client");
-    json.writeStringField("listener", client.listener());
-    json.writeStringField("address", client.address().getHostAddress());
-    json.writeStringField("protocol", client.protocol());
-    json.writeStringField("helo", client.helo());
-    json.writeStringField("account", client.account());
-    json.writeStringField("tls", client.tls());
-    json.writeEndObject();
+  private static ObjectNode request(Event event) {
+    return Json.object().put("event", name(event));
   }
 
-  private static void message(JsonGenerator json, Message message) throws IOException {
-    client(json, message.client());
-    json.writeStringField("sender", message.sender());
-    list(json, "recipients", message.recipients());
-    json.writeArrayFieldStart("headers");
-    for (HeaderSection.Field field : message.headers().fields()) {
-      json.writeStartObject();
-      json.writeStringField("name", field.name());
-      json.writeStringField("value", field.value());
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  private static ObjectNode request(Event event, Client client) {
+    ObjectNode request = request(event);
+    request
+        .putObject("client")
+        .put("listener", client.listener())
+        .put("address", client.address().getHostAddress())
+        .put("protocol", client.protocol())
+        .put("helo", client.helo())
+        .put("account", client.account())
+        .put("tls", client.tls());
+    return request;
   }
 
-  private static void list(JsonGenerator json, String name, List<String> values)
-      throws IOException {
-    json.writeArrayFieldStart(name);
-    for (String value : values) {
-      json.writeString(value);
-    }
-    json.writeEndArray();
+  private static ObjectNode request(Event event, Message message) {
+    return request(event, message.client())
+        .put("sender", message.sender())
+        .putPOJO("recipients", message.recipients())
+        .putPOJO("headers", message.headers().fields());
   }
 
-  private PolicyAnswer ask(Event event, Fields fields) throws IOException {
-    PolicyAnswer answer = read(send(event, fields));
-    if (event != Event.HEADERS) {
-      answer.checkUnchanged();
-    }
-    return answer;
+  /** Returns the decision about an event at which the message cannot be changed. */
+  private Decision decide(ObjectNode request) throws IOException {
+    PolicyAnswer answer = read(send(request));
+    answer.checkUnchanged();
+    return answer.decision();
   }
 
   private static PolicyAnswer read(HookClient.Answer answer) throws IOException {
@@ -197,18 +145,11 @@ final class HttpPolicy implements AutoCloseable {
   }
 
   /** Sends a request and waits for the answer, on a thread of the hook. */
-  private HookClient.Answer send(Event event, Fields fields) throws IOException {
-    ByteArrayOutputStream body = new ByteArrayOutputStream();
-    try (JsonGenerator json = PolicyAnswer.JSON.createGenerator(body)) {
-      json.writeStartObject();
-      json.writeStringField("event", name(event));
-      fields.writeTo(json);
-      json.writeEndObject();
-    }
+  private HookClient.Answer send(ObjectNode body) throws IOException {
     return client.call(
         HttpRequest.newBuilder(client.url())
             .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteArray())));
+            .POST(HttpRequest.BodyPublishers.ofByteArray(Json.bytes(Json.of(body)))));
   }
 
   @Override

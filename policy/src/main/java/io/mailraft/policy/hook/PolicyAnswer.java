@@ -1,16 +1,12 @@
 package io.mailraft.policy.hook;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonFactoryBuilder;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.LoginResult;
 import io.mailraft.plugin.Message;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,21 +19,14 @@ import java.util.Set;
  * Answer of an application to an event: a JSON object with the decision, and with changes of the
  * message.
  *
- * @param fields fields of the object: strings, numbers, booleans, lists and objects
+ * @param fields the object, without fields whose value is null
  */
-record PolicyAnswer(Map<String, Object> fields) {
-  private static final int DEPTH_MAX = 5;
-
+record PolicyAnswer(ObjectNode fields) {
   /** Limit of header fields in each of setHeaders, addHeaders and removeHeaders. */
   private static final int HEADERS_MAX = 100;
 
-  static final JsonFactory JSON =
-      new JsonFactoryBuilder()
-          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
-          .build();
-
   /** No decision and no changes. */
-  static final PolicyAnswer NONE = new PolicyAnswer(Map.of());
+  static final PolicyAnswer NONE = new PolicyAnswer(Json.object());
 
   private static final Set<String> DECISION_FIELDS =
       Set.of(
@@ -62,62 +51,21 @@ record PolicyAnswer(Map<String, Object> fields) {
    * @throws IOException if the answer is invalid; the message says what is expected
    */
   static PolicyAnswer parse(byte[] body) throws IOException {
-    try (JsonParser json = JSON.createParser(body)) {
-      if (json.nextToken() != JsonToken.START_OBJECT) {
-        throw new IOException("the answer must be a JSON object, or have status 204");
-      }
-      Map<String, Object> fields = object(json);
-      if (json.nextToken() != null) {
-        throw new IOException("unexpected data after the JSON object");
-      }
-      for (String name : fields.keySet()) {
-        if (!DECISION_FIELDS.contains(name) && !CHANGE_FIELDS.contains(name)) {
-          throw new IOException("unknown field " + name + " in the answer");
-        }
-      }
-      return new PolicyAnswer(fields);
-    } catch (NumberFormatException e) {
-      throw new IOException("a number in the answer is out of range", e);
-    } catch (JsonProcessingException e) {
-      throw new IOException("the answer is not valid JSON: " + e.getOriginalMessage(), e);
-    }
-  }
-
-  private static Map<String, Object> object(JsonParser json) throws IOException {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    while (json.nextToken() == JsonToken.FIELD_NAME) {
-      String name = json.currentName();
-      if (json.nextToken() != JsonToken.VALUE_NULL) {
-        fields.put(name, value(json));
+    ObjectNode fields = Json.parse(body).removeNulls();
+    for (Map.Entry<String, JsonNode> field : fields.properties()) {
+      if (!DECISION_FIELDS.contains(field.getKey()) && !CHANGE_FIELDS.contains(field.getKey())) {
+        throw new IOException("unknown field " + field.getKey() + " in the answer");
       }
     }
-    return fields;
-  }
-
-  private static Object value(JsonParser json) throws IOException {
-    return switch (json.currentToken()) {
-      case START_OBJECT -> object(json);
-      case START_ARRAY -> {
-        List<Object> items = new ArrayList<>();
-        while (json.nextToken() != JsonToken.END_ARRAY) {
-          items.add(value(json));
-        }
-        yield items;
-      }
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> json.getDecimalValue();
-      case VALUE_TRUE -> true;
-      case VALUE_FALSE -> false;
-      default -> json.getText();
-    };
+    return new PolicyAnswer(fields);
   }
 
   /** Returns a text; empty if the field is missing. */
   Optional<String> text(String name) throws IOException {
-    Object value = fields.get(name);
-    if (value != null && !(value instanceof String)) {
+    if (fields.has(name) && !fields.path(name).isTextual()) {
       throw new IOException("field " + name + ": expected a string");
     }
-    return Optional.ofNullable((String) value);
+    return Optional.ofNullable(fields.path(name).textValue());
   }
 
   private String required(String name) throws IOException {
@@ -125,11 +73,10 @@ record PolicyAnswer(Map<String, Object> fields) {
   }
 
   private int number(String name, int fallback) throws IOException {
-    Object value = fields.getOrDefault(name, BigDecimal.valueOf(fallback));
-    if (!(value instanceof BigDecimal number)) {
-      throw new IOException("field " + name + ": expected a number");
+    if (fields.has(name) && !fields.path(name).canConvertToInt()) {
+      throw new IOException("field " + name + ": expected a number of at most 9 digits");
     }
-    return number.intValue();
+    return fields.path(name).asInt(fallback);
   }
 
   /**
@@ -172,8 +119,8 @@ record PolicyAnswer(Map<String, Object> fields) {
   LoginResult login(String user) throws IOException {
     try {
       LoginResult.Accepted login = LoginResult.accept(text("account").orElse(user));
-      login = fields.containsKey("domains") ? login.withDomains(list("domains")) : login;
-      return fields.containsKey("zones") ? login.withZones(list("zones")) : login;
+      login = fields.has("domains") ? login.withDomains(list("domains")) : login;
+      return fields.has("zones") ? login.withZones(list("zones")) : login;
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -185,8 +132,8 @@ record PolicyAnswer(Map<String, Object> fields) {
    * @throws IOException if the answer has changes, which would be lost
    */
   void checkUnchanged() throws IOException {
-    for (String name : fields.keySet()) {
-      if (CHANGE_FIELDS.contains(name)) {
+    for (String name : CHANGE_FIELDS) {
+      if (fields.has(name)) {
         throw new IOException("field " + name + " is only possible for the event headers");
       }
     }
@@ -218,31 +165,33 @@ record PolicyAnswer(Map<String, Object> fields) {
   }
 
   private List<String> list(String name) throws IOException {
-    List<String> texts = new ArrayList<>();
-    if (fields.getOrDefault(name, List.of()) instanceof List<?> items) {
-      for (Object item : items) {
-        texts.add(text(name, item));
-      }
-      return texts;
+    if (fields.has(name) && !fields.path(name).isArray()) {
+      throw new IOException("field " + name + ": expected a list of strings");
     }
-    throw new IOException("field " + name + ": expected a list of strings");
+    List<String> texts = new ArrayList<>();
+    for (JsonNode item : fields.path(name)) {
+      texts.add(text(name, item));
+    }
+    return texts;
   }
 
   private Map<String, String> map(String name) throws IOException {
-    Map<String, String> texts = new LinkedHashMap<>();
-    if (fields.getOrDefault(name, Map.of()) instanceof Map<?, ?> entries) {
-      for (Map.Entry<?, ?> entry : entries.entrySet()) {
-        texts.put(String.valueOf(entry.getKey()), text(name, entry.getValue()));
-      }
-      return texts;
+    if (fields.has(name) && !fields.path(name).isObject()) {
+      throw new IOException("field " + name + ": expected an object with strings");
     }
-    throw new IOException("field " + name + ": expected an object with strings");
+    Map<String, String> texts = new LinkedHashMap<>();
+    for (Map.Entry<String, JsonNode> entry : fields.path(name).properties()) {
+      if (!entry.getValue().isNull()) {
+        texts.put(entry.getKey(), text(name, entry.getValue()));
+      }
+    }
+    return texts;
   }
 
-  private static String text(String name, Object value) throws IOException {
-    if (value instanceof String text) {
-      return text;
+  private static String text(String name, JsonNode value) throws IOException {
+    if (!value.isTextual()) {
+      throw new IOException("field " + name + ": expected strings");
     }
-    throw new IOException("field " + name + ": expected strings");
+    return value.textValue();
   }
 }

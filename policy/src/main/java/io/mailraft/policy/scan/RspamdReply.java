@@ -1,39 +1,18 @@
 package io.mailraft.policy.scan;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.mailraft.config.hook.CheckResult;
 import io.mailraft.config.hook.CheckResult.Kind;
 import io.mailraft.plugin.Decision;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
 /** Reader of the JSON replies of rspamd. */
 final class RspamdReply {
-  private static final int DEPTH_MAX = 16;
-
-  /** Limit of names, values and brackets, each of which needs an object. */
-  private static final int TOKENS_MAX = 100_000;
-
   private static final int TEXT_CHARS_MAX = 400;
   private static final String SPAM_HEADER = "X-Spam";
-
-  private static final ObjectMapper JSON =
-      new ObjectMapper(
-          JsonFactory.builder()
-              .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-              .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-              .streamReadConstraints(
-                  StreamReadConstraints.builder()
-                      .maxNestingDepth(DEPTH_MAX)
-                      .maxTokenCount(TOKENS_MAX)
-                      .build())
-              .build());
 
   private final MessageEdits edits;
 
@@ -47,12 +26,7 @@ final class RspamdReply {
    * @throws IOException if it is no valid reply
    */
   ScanResult read(byte[] text) throws IOException {
-    JsonNode reply;
-    try {
-      reply = JSON.readTree(text);
-    } catch (JsonProcessingException e) {
-      throw new IOException("the reply of rspamd is not valid JSON, or has too many values", e);
-    }
+    JsonNode reply = Json.parse(text);
     String action = CheckResult.action(reply.path("action").asText());
     if (action.isEmpty()) {
       throw new IOException("the reply of rspamd has no action");

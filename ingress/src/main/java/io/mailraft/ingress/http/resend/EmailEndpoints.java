@@ -14,6 +14,7 @@ import io.mailraft.ingress.http.v1.IdempotencyKeyHeader;
 import io.mailraft.ingress.http.v1.MessageSubmitter;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Turn;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageSummary;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -53,13 +55,7 @@ final class EmailEndpoints {
     }
     // The response follows the return of submit: a majority now has the message on disk (I1).
     String id = submitted.submission().accepted().id().toString();
-    exchange.json(
-        HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("id", id);
-          json.writeEndObject();
-        });
+    exchange.json(HttpStatus.OK, Json.of(Map.of("id", id)));
   }
 
   void get(HttpCall exchange) throws IOException {
@@ -185,12 +181,6 @@ final class EmailEndpoints {
           "the email cannot be cancelled: it was sent, or is being sent now");
     }
     exchange.json(
-        HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("object", "email");
-          json.writeStringField("id", id.toString());
-          json.writeEndObject();
-        });
+        HttpStatus.OK, Json.of(Json.object().put("object", "email").put("id", id.toString())));
   }
 }

@@ -9,9 +9,12 @@ import io.mailraft.ingress.http.v1.BatchResponse;
 import io.mailraft.ingress.http.v1.MessageSubmitter;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Format of a batch. By default, no email is sent if one is invalid. With {@code
@@ -76,27 +79,18 @@ final class ResendBatch implements BatchEndpoint.Format {
       }
       exchange.json(
           HttpStatus.OK,
-          json -> {
-            json.writeStartObject();
-            json.writeArrayFieldStart("data");
-            for (String id : ids.values()) {
-              json.writeStartObject();
-              json.writeStringField("id", id);
-              json.writeEndObject();
-            }
-            json.writeEndArray();
-            if (isPermissive(exchange)) {
-              json.writeArrayFieldStart("errors");
-              for (Map.Entry<Integer, ApiError> error : errors.entrySet()) {
-                json.writeStartObject();
-                json.writeNumberField("index", error.getKey());
-                json.writeStringField("message", error.getValue().message());
-                json.writeEndObject();
-              }
-              json.writeEndArray();
-            }
-            json.writeEndObject();
-          });
+          Json.of(
+              new Result(
+                  ids.values().stream().map(id -> Map.of("id", id)).toList(),
+                  isPermissive(exchange)
+                      ? errors.entrySet().stream()
+                          .map(error -> new Refusal(error.getKey(), error.getValue().message()))
+                          .toList()
+                      : null)));
     }
   }
+
+  private record Result(List<Map<String, String>> data, @Nullable List<Refusal> errors) {}
+
+  private record Refusal(int index, String message) {}
 }

@@ -1,10 +1,8 @@
 package io.mailraft.ingress.http.resend;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.ErrorFormat;
-import java.io.IOException;
 
 /** Errors in the format of Resend, with the names that its client libraries know. */
 public final class ResendErrors implements ErrorFormat {
@@ -26,12 +24,9 @@ public final class ResendErrors implements ErrorFormat {
   }
 
   @Override
-  public void write(JsonGenerator json, ApiError error, String instance) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("statusCode", error.status().code());
-    json.writeStringField("name", name(error));
-    json.writeStringField("message", error.message());
-    json.writeEndObject();
+  public Object document(ApiError error, String instance) {
+    record Body(int statusCode, String name, String message) {}
+    return new Body(error.status().code(), name(error), error.message());
   }
 
   private static String name(ApiError error) {

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.server;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -17,23 +17,19 @@ public interface ErrorFormat {
         }
 
         @Override
-        public void write(JsonGenerator json, ApiError apiError, String instance)
-            throws IOException {
-          json.writeStartObject();
-          json.writeStringField("error", apiError.message());
-          json.writeStringField("code", apiError.code());
-          json.writeEndObject();
+        public Object document(ApiError apiError, String instance) {
+          return Json.object().put("error", apiError.message()).put("code", apiError.code());
         }
       };
 
   MediaType mediaType();
 
   /**
-   * Writes an error.
+   * Returns the body of an error, for {@link Json#of}.
    *
    * @param instance path of the request
    */
-  void write(JsonGenerator json, ApiError apiError, String instance) throws IOException;
+  Object document(ApiError apiError, String instance);
 
   /**
    * Returns the body of an error response.
@@ -42,7 +38,7 @@ public interface ErrorFormat {
    */
   default byte[] body(ApiError apiError, String instance) {
     try {
-      return HttpCall.bytes(json -> write(json, apiError, instance));
+      return HttpCall.bytes(Json.of(document(apiError, instance)));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write JSON to memory", e);
     }

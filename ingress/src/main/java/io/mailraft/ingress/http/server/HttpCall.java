@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.server;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
@@ -16,6 +15,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.policy.json.Json;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ClientNetwork;
 import io.mailraft.security.auth.TlsIdentity;
@@ -36,7 +36,6 @@ import java.util.function.ToIntFunction;
 
 /** HTTP request and its response. Used by the one thread that serves the request. */
 public final class HttpCall {
-  private static final JsonFactory JSON = new JsonFactory();
 
   /** Heap that each request can hold without a reservation, because their number is limited. */
   public static final int UNRESERVED_BYTES = 128 << 10;
@@ -55,13 +54,6 @@ public final class HttpCall {
   private Optional<ResponseStream> stream = Optional.empty();
   private Optional<HeapReservation> heap = Optional.empty();
   private long heldBytes = UNRESERVED_BYTES;
-
-  /** Writes a JSON document. */
-  @FunctionalInterface
-  public interface JsonBody {
-    /** Writes one value. */
-    void writeTo(JsonGenerator json) throws IOException;
-  }
 
   HttpCall(
       ServiceRequestContext context,
@@ -181,7 +173,7 @@ public final class HttpCall {
   }
 
   /** Sends a small JSON document. */
-  public void json(HttpStatus status, JsonBody content) throws IOException {
+  public void json(HttpStatus status, Json.Value content) throws IOException {
     answer(ResponseHeaders.builder(status), MediaType.JSON_UTF_8, bytes(content));
   }
 
@@ -190,7 +182,7 @@ public final class HttpCall {
   }
 
   /** Returns a small JSON document as bytes. */
-  static byte[] bytes(JsonBody content) throws IOException {
+  static byte[] bytes(Json.Value content) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     write(bytes, content);
     return bytes.toByteArray();
@@ -223,16 +215,15 @@ public final class HttpCall {
   }
 
   /** Sends a JSON document of any size as a stream. */
-  public void jsonStream(JsonBody content) throws IOException {
+  public void jsonStream(Json.Value content) throws IOException {
     OutputStream out = stream(MediaType.JSON_UTF_8, OptionalLong.empty());
     write(out, content);
     // Not closed after an exception: the client would take a closed response for a complete one.
     out.close();
   }
 
-  private static void write(OutputStream out, JsonBody content) throws IOException {
-    JsonGenerator json = JSON.createGenerator(out);
-    json.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+  private static void write(OutputStream out, Json.Value content) throws IOException {
+    JsonGenerator json = Json.generator(out);
     content.writeTo(json);
     json.writeRaw('\n');
     json.close();

@@ -1,5 +1,7 @@
 package io.mailraft.ingress.http.v1;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.ingress.http.server.ApiException;
@@ -10,12 +12,12 @@ import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.ingress.json.JsonTree;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.QueueException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +25,6 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -104,7 +105,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
   /** Data that all messages of a batch share. */
   private record Batch(
       SpoolFile text,
-      Optional<JsonTree.Fields> template,
+      Optional<ObjectNode> template,
       int templateBytes,
       ApiClient client,
       Optional<IdempotencyKeyHeader> idempotencyKey,
@@ -138,7 +139,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
             Optional.of(RETRY_AFTER));
       }
       try {
-        Optional<JsonTree.Fields> template = Optional.empty();
+        Optional<ObjectNode> template = Optional.empty();
         if (parts.template().isPresent()) {
           template = Optional.of(tree(text, parts.template().get()));
         }
@@ -254,11 +255,11 @@ public final class BatchEndpoint implements BlockingCalls.Call {
         return submitter.submit(open(batch.text(), item.range()), batch.client(), itemKey, heap);
       }
     }
-    JsonTree.Fields fields = tree(batch.text(), item.range());
+    ObjectNode fields = tree(batch.text(), item.range());
     try (HeapReservation heap = heap();
         SpoolFile merged = spools.begin()) {
       try (OutputStream out = merged.output()) {
-        JsonTree.Fields template = batch.template().orElseGet(() -> new JsonTree.Fields(Map.of()));
+        ObjectNode template = batch.template().orElseGet(Json::object);
         ComputePool.SHARED.run(
             "template",
             () -> {
@@ -282,14 +283,14 @@ public final class BatchEndpoint implements BlockingCalls.Call {
     return text.read(part.offset(), part.length());
   }
 
-  private JsonTree.Fields tree(SpoolFile text, BatchReader.Range part) throws IOException {
+  private ObjectNode tree(SpoolFile text, BatchReader.Range part) throws IOException {
     try (HeapReservation heap = heap();
         SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(open(text, part), spool, heap, BODY_BYTES_MAX)) {
       reader.next();
-      JsonTree tree = JsonTree.read(reader, STRING_CHARS_MAX);
+      JsonNode tree = reader.tree(STRING_CHARS_MAX);
       reader.end();
-      if (tree instanceof JsonTree.Fields fields) {
+      if (tree instanceof ObjectNode fields) {
         return fields;
       }
       throw reader.invalid("must be an object");

@@ -1,13 +1,11 @@
 package io.mailraft.ingress.http.v1;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.spool.SpoolFile;
-import java.io.ByteArrayOutputStream;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,7 +19,6 @@ import java.util.OptionalLong;
  * of them. Thread-safe.
  */
 final class BatchResults implements BatchResponse {
-  private static final JsonFactory JSON = new JsonFactory();
   private static final byte[] END = "]}\n".getBytes(StandardCharsets.UTF_8);
 
   private final SpoolFile spool;
@@ -29,12 +26,6 @@ final class BatchResults implements BatchResponse {
   private final int[] lengths;
   private int accepted;
   private int refused;
-
-  /** Writes the fields of a result. */
-  @FunctionalInterface
-  private interface Fields {
-    void writeTo(JsonGenerator json) throws IOException;
-  }
 
   /**
    * @param spool file for the results; used by this object only
@@ -49,11 +40,7 @@ final class BatchResults implements BatchResponse {
   @Override
   public void accepted(int index, MessageSubmitter.Submitted submitted) throws IOException {
     byte[] result =
-        bytes(
-            json -> {
-              json.writeNumberField("status", HttpStatus.ACCEPTED.code());
-              MessagesEndpoint.fields(json, submitted);
-            });
+        Json.bytes(Json.of(MessagesEndpoint.Accepted.of(HttpStatus.ACCEPTED.code(), submitted)));
     synchronized (this) {
       add(index, result);
       accepted++;
@@ -64,27 +51,16 @@ final class BatchResults implements BatchResponse {
   public void refused(int index, ApiError apiError) throws IOException {
     String item = "messages[" + index + "]";
     byte[] result =
-        bytes(
-            json ->
-                ProblemDetails.fields(
-                    json,
+        Json.bytes(
+            Json.of(
+                ProblemDetails.document(
                     apiError,
                     "/v1/messages/batch#" + item,
-                    apiError.path().map(path -> item + "." + path)));
+                    apiError.path().map(path -> item + "." + path))));
     synchronized (this) {
       add(index, result);
       refused++;
     }
-  }
-
-  private static byte[] bytes(Fields fields) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (JsonGenerator json = JSON.createGenerator(bytes)) {
-      json.writeStartObject();
-      fields.writeTo(json);
-      json.writeEndObject();
-    }
-    return bytes.toByteArray();
   }
 
   private void add(int index, byte[] result) throws IOException {

@@ -1,9 +1,12 @@
 package io.mailraft.ingress.http.v1;
 
-import io.mailraft.ingress.json.JsonTree;
-import java.util.ArrayList;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -14,31 +17,24 @@ final class MergeData {
   private MergeData() {}
 
   /** Converts a JSON object. */
-  static Map<String, Object> of(JsonTree.Fields data) {
+  static Map<String, Object> of(JsonNode object) {
     Map<String, Object> map = new HashMap<>();
-    data.fields()
-        .forEach(
-            (name, value) -> {
-              // Null means that the value is missing.
-              if (!(value instanceof JsonTree.Null)) {
-                map.put(name, value(value));
-              }
-            });
+    for (Map.Entry<String, JsonNode> field : object.properties()) {
+      // Null means that the value is missing.
+      if (!field.getValue().isNull()) {
+        map.put(field.getKey(), value(field.getValue()));
+      }
+    }
     return map;
   }
 
-  private static Object value(JsonTree value) {
+  private static Object value(JsonNode value) {
     return switch (value) {
-      case JsonTree.Fields fields -> of(fields);
-      case JsonTree.Items(List<JsonTree> items) -> {
-        List<Object> list = new ArrayList<>();
-        items.forEach(item -> list.add(value(item)));
-        yield list;
-      }
-      case JsonTree.Text(String text) -> text;
-      case JsonTree.Numeral(String text) -> text;
-      case JsonTree.Truth(boolean truth) -> truth;
-      case JsonTree.Null() -> "";
+      case ObjectNode object -> of(object);
+      case ArrayNode array -> array.valueStream().map(MergeData::value).toList();
+      case BooleanNode truth -> truth.booleanValue();
+      case POJONode number -> ((RawValue) number.getPojo()).rawValue();
+      default -> value.asText("");
     };
   }
 }

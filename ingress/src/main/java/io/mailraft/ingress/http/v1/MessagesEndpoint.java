@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.v1;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -10,10 +9,13 @@ import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.QueueException;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** POST /v1/messages: submits a message in JSON. */
 final class MessagesEndpoint implements BlockingCalls.Call {
@@ -36,31 +38,25 @@ final class MessagesEndpoint implements BlockingCalls.Call {
       submitted = submitter.submit(exchange.body(), apiClient, idempotencyKey, heap);
     }
     // The response follows the return of submit: a majority now has the message on disk (I1).
-    exchange.json(
-        HttpStatus.ACCEPTED,
-        json -> {
-          json.writeStartObject();
-          fields(json, submitted);
-          json.writeEndObject();
-        });
+    exchange.json(HttpStatus.ACCEPTED, Json.of(Accepted.of(null, submitted)));
   }
 
   /**
-   * Writes the response fields of an accepted message. They depend only on the request and the
-   * message id, so a repeated request gets the same response.
+   * Result of an accepted message. It depends only on the request and the message id, so a repeated
+   * request gets the same response.
+   *
+   * @param status HTTP status of a message in a batch; otherwise null
    */
-  static void fields(JsonGenerator json, MessageSubmitter.Submitted submitted) throws IOException {
-    JsonMessageSubmitter.Submitted submission = submitted.submission();
-    json.writeStringField("id", submission.accepted().id().toString());
-    json.writeStringField("from", submission.mail().sender());
-    json.writeArrayFieldStart("to");
-    for (Mailbox mailbox : submission.mail().recipients()) {
-      json.writeString(mailbox.address());
-    }
-    json.writeEndArray();
-    Optional<Instant> sendAt = submitted.sendAt();
-    if (sendAt.isPresent()) {
-      json.writeStringField("sendAt", sendAt.get().toString());
+  record Accepted(
+      @Nullable Integer status, String id, String from, List<String> to, @Nullable String sendAt) {
+    static Accepted of(@Nullable Integer status, MessageSubmitter.Submitted submitted) {
+      JsonMessageSubmitter.Submitted submission = submitted.submission();
+      return new Accepted(
+          status,
+          submission.accepted().id().toString(),
+          submission.mail().sender(),
+          submission.mail().recipients().stream().map(Mailbox::address).toList(),
+          submitted.sendAt().map(Instant::toString).orElse(null));
     }
   }
 }

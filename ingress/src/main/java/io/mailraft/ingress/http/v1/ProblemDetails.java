@@ -1,11 +1,10 @@
 package io.mailraft.ingress.http.v1;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.ErrorFormat;
-import java.io.IOException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Errors as problem documents (RFC 9457), the format of all calls below {@code /v1}. */
 public final class ProblemDetails implements ErrorFormat {
@@ -26,28 +25,32 @@ public final class ProblemDetails implements ErrorFormat {
   }
 
   @Override
-  public void write(JsonGenerator json, ApiError error, String instance) throws IOException {
-    json.writeStartObject();
-    fields(json, error, instance, error.path());
-    json.writeEndObject();
+  public Object document(ApiError error, String instance) {
+    return document(error, instance, error.path());
   }
 
   /**
-   * Writes the fields of a problem into the current object.
+   * Returns the body of an error, for a response or for the result of a message in a batch.
    *
    * @param path JSON path of the invalid field within the complete request
    */
-  static void fields(JsonGenerator json, ApiError error, String instance, Optional<String> path)
-      throws IOException {
-    json.writeStringField("type", TYPE + error.code());
-    json.writeStringField("title", error.status().reasonPhrase());
-    json.writeNumberField("status", error.status().code());
-    json.writeStringField("detail", error.message());
-    json.writeStringField("instance", instance);
-    json.writeStringField("code", error.code());
-    if (path.isPresent()) {
-      json.writeStringField("path", path.get());
-    }
+  static Object document(ApiError error, String instance, Optional<String> path) {
+    record Body(
+        String type,
+        String title,
+        int status,
+        String detail,
+        String instance,
+        String code,
+        @Nullable String path) {}
+    return new Body(
+        TYPE + error.code(),
+        error.status().reasonPhrase(),
+        error.status().code(),
+        error.message(),
+        instance,
+        error.code(),
+        path.orElse(null));
   }
 
   /** Returns whether errors at a request path are problem documents. */

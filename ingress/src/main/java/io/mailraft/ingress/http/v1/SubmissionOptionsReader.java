@@ -1,12 +1,12 @@
 package io.mailraft.ingress.http.v1;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.RequestKey;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -27,7 +27,6 @@ import java.util.function.Supplier;
 final class SubmissionOptionsReader implements ApiFieldReader {
   static final int METADATA_BYTES_MAX = 4 << 10;
   private static final int WORD_CHARS_MAX = 100;
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final JsonReader reader;
   private final HttpSubmissionContext context;
@@ -138,7 +137,7 @@ final class SubmissionOptionsReader implements ApiFieldReader {
       throw reader.invalid("must be an object such as {\"order\": 17}");
     }
     StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
+    try (JsonGenerator json = Json.generator(text)) {
       int depth = 0;
       do {
         depth += copy(json);

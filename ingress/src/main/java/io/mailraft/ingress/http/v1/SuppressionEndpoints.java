@@ -19,6 +19,7 @@ import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.policy.json.Json;
 import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.model.QueueException;
@@ -220,13 +221,7 @@ final class SuppressionEndpoints {
               + " is not on the suppression list "
               + (account.isEmpty() ? "for all mail" : "of account " + account));
     }
-    exchange.json(
-        HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeNumberField("removed", changed.count());
-          json.writeEndObject();
-        });
+    exchange.json(HttpStatus.OK, Json.of(Map.of("removed", changed.count())));
   }
 
   void exportCsv(HttpCall exchange) throws IOException {

@@ -1,12 +1,12 @@
 package io.mailraft.ingress.http.v1;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.mailraft.ingress.json.JsonTree;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.mail.InputException;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -17,7 +17,6 @@ import java.util.Set;
  * than a client could.
  */
 final class TemplateMerger {
-  private static final JsonFactory JSON = new JsonFactory();
 
   /** Fields that are templates. */
   private static final Set<String> MERGED = Set.of("subject", "text", "html", "amp");
@@ -37,78 +36,48 @@ final class TemplateMerger {
    * @param out receiver of the merged JSON
    * @throws InputException if a template is invalid
    */
-  static void merge(JsonTree.Fields template, JsonTree.Fields item, OutputStream out)
-      throws IOException {
-    Map<String, JsonTree> fields = new LinkedHashMap<>(template.fields());
-    fields.putAll(item.fields());
-    JsonTree data = fields.remove(BatchEndpoint.DATA);
-    Map<String, Object> values =
-        switch (data) {
-          case JsonTree.Fields given -> MergeData.of(given);
-          case null -> Map.of();
-          case JsonTree.Items _,
-              JsonTree.Text _,
-              JsonTree.Numeral _,
-              JsonTree.Truth _,
-              JsonTree.Null _ ->
-              throw InputException.field(BatchEndpoint.DATA, "must be an object");
-        };
+  static void merge(ObjectNode template, ObjectNode item, OutputStream out) throws IOException {
+    ObjectNode message = Json.object().<ObjectNode>setAll(template).setAll(item);
+    JsonNode data = message.path(BatchEndpoint.DATA);
+    if (!data.isMissingNode() && !data.isObject()) {
+      throw InputException.field(BatchEndpoint.DATA, "must be an object");
+    }
+    message.remove(BatchEndpoint.DATA);
+    Map<String, Object> values = MergeData.of(data);
     TemplateBudget budget = new TemplateBudget();
-    try (JsonGenerator json = JSON.createGenerator(out)) {
+    try (JsonGenerator json = Json.generator(out)) {
       json.writeStartObject();
-      for (Map.Entry<String, JsonTree> field : fields.entrySet()) {
+      for (Map.Entry<String, JsonNode> field : message.properties()) {
         String name = field.getKey();
+        JsonNode value = field.getValue();
         json.writeFieldName(name);
-        if (MERGED.contains(name)) {
-          writeMerged(json, name, field.getValue(), values, budget);
-        } else {
-          field.getValue().writeTo(json);
-        }
+        Json.of(MERGED.contains(name) ? merged(name, value, values, budget) : value).writeTo(json);
       }
       json.writeEndObject();
     }
   }
 
-  /** Writes a merged field, which is a string or an object with {@code content}. */
-  private static void writeMerged(
-      JsonGenerator json,
-      String name,
-      JsonTree value,
-      Map<String, Object> values,
-      TemplateBudget budget)
+  /** Merges a field, which is a string or an object with {@code content}. */
+  private static Object merged(
+      String name, JsonNode value, Map<String, Object> values, TemplateBudget budget)
       throws IOException {
-    switch (value) {
-      case JsonTree.Text(String text) ->
-          json.writeString(
-              new MergeTemplate(name, text, ESCAPED.contains(name), budget).merge(values));
-      case JsonTree.Fields(Map<String, JsonTree> part) -> {
-        json.writeStartObject();
-        for (Map.Entry<String, JsonTree> field : part.entrySet()) {
-          json.writeFieldName(field.getKey());
-          if (field.getKey().equals(CONTENT)
-              && field.getValue() instanceof JsonTree.Text(String text)) {
-            checkText(name, part);
-            String path = name + "." + CONTENT;
-            json.writeString(
-                new MergeTemplate(path, text, ESCAPED.contains(name), budget).merge(values));
-          } else {
-            field.getValue().writeTo(json);
-          }
-        }
-        json.writeEndObject();
-      }
-      // Not a template. The reader of the merged message reports the invalid type.
-      case JsonTree.Items _, JsonTree.Numeral _, JsonTree.Truth _, JsonTree.Null _ ->
-          value.writeTo(json);
+    boolean escaped = ESCAPED.contains(name);
+    if (value.isTextual()) {
+      return new MergeTemplate(name, value.textValue(), escaped, budget).merge(values);
     }
-  }
-
-  /** Rejects encoded content, which would be sent without merging. */
-  private static void checkText(String name, Map<String, JsonTree> part) throws InputException {
-    if (part.get("encoding") instanceof JsonTree.Text(String coding)
-        && !TEXT_CODINGS.contains(coding.strip().toLowerCase(Locale.ROOT))) {
+    if (!(value instanceof ObjectNode part && part.path(CONTENT).isTextual())) {
+      return value; // Not a template. The reader of the merged message reports an invalid type.
+    }
+    // Encoded content would be sent without merging.
+    JsonNode coding = part.path("encoding");
+    if (coding.isTextual()
+        && !TEXT_CODINGS.contains(coding.textValue().strip().toLowerCase(Locale.ROOT))) {
       throw InputException.field(
           name + ".encoding", "the content of a template must be text; use utf-8");
     }
+    MergeTemplate content =
+        new MergeTemplate(name + "." + CONTENT, part.path(CONTENT).textValue(), escaped, budget);
+    // All messages of the batch share the template, so it must not change.
+    return Json.object().<ObjectNode>setAll(part).put(CONTENT, content.merge(values));
   }
 }

@@ -1,16 +1,19 @@
 package io.mailraft.ingress.http.zonemta;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.EmailAddresses;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls for counters: GET /counter/zone/{zone}, /counter/domain/{domain}, /queue/{zone} and /zones.
@@ -48,19 +51,11 @@ final class CounterEndpoints {
   }
 
   private static void counter(HttpCall exchange, DeliveryCounts counts) throws IOException {
-    exchange.json(
-        HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          writeCounts(json, "active", counts);
-          json.writeEndObject();
-        });
+    exchange.json(HttpStatus.OK, Json.of(new Counter(active(counts), counts.deferred())));
   }
 
-  private static void writeCounts(JsonGenerator json, String active, DeliveryCounts counts)
-      throws IOException {
-    json.writeNumberField(active, counts.queued() + counts.claimed());
-    json.writeNumberField("deferred", counts.deferred());
+  private static long active(DeliveryCounts counts) {
+    return counts.queued() + counts.claimed();
   }
 
   /** GET /queue/{zone}, an older ZoneMTA call: counters of a zone and its domains. */
@@ -70,44 +65,36 @@ final class CounterEndpoints {
     String after = exchange.query("start").orElse("");
     Map<String, DeliveryCounts> domains = access.domains(exchange, zone, after, limit);
     DeliveryCounts counts = zone(zone);
+    List<DomainQueue> rows = new ArrayList<>();
+    domains.forEach(
+        (domain, its) -> rows.add(new DomainQueue(domain, active(its), its.deferred())));
     exchange.json(
         HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("time", clock.instant().toString());
-          writeCounts(json, "queued", counts);
-          json.writeArrayFieldStart("domains");
-          String last = "";
-          for (Map.Entry<String, DeliveryCounts> domain : domains.entrySet()) {
-            json.writeStartObject();
-            json.writeStringField("domain", domain.getKey());
-            writeCounts(json, "queued", domain.getValue());
-            json.writeEndObject();
-            last = domain.getKey();
-          }
-          json.writeEndArray();
-          if (domains.size() == limit) {
-            json.writeStringField("next", last);
-          }
-          json.writeEndObject();
-        });
+        Json.of(
+            new ZoneQueue(
+                clock.instant().toString(),
+                active(counts),
+                counts.deferred(),
+                rows,
+                rows.size() == limit ? rows.getLast().domain() : null)));
   }
 
   void zones(HttpCall exchange) throws IOException {
     Map<String, DeliveryCounts> deliveryCounts = zones.counts();
-    exchange.json(
-        HttpStatus.OK,
-        json -> {
-          json.writeStartArray();
-          for (String name : zones.names(deliveryCounts)) {
-            DeliveryCounts counts = deliveryCounts.getOrDefault(name, DeliveryCounts.ZERO);
-            json.writeStartObject();
-            json.writeStringField("name", name);
-            writeCounts(json, "active", counts);
-            json.writeNumberField("held", counts.held());
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-        });
+    List<ZoneCounter> rows = new ArrayList<>();
+    for (String name : zones.names(deliveryCounts)) {
+      DeliveryCounts counts = deliveryCounts.getOrDefault(name, DeliveryCounts.ZERO);
+      rows.add(new ZoneCounter(name, active(counts), counts.deferred(), counts.held()));
+    }
+    exchange.json(HttpStatus.OK, Json.of(rows));
   }
+
+  private record Counter(long active, long deferred) {}
+
+  private record ZoneCounter(String name, long active, long deferred, long held) {}
+
+  private record DomainQueue(String domain, long queued, long deferred) {}
+
+  private record ZoneQueue(
+      String time, long queued, long deferred, List<DomainQueue> domains, @Nullable String next) {}
 }

@@ -5,7 +5,9 @@ import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.mail.address.Mailbox;
+import io.mailraft.policy.json.Json;
 import java.io.IOException;
+import java.util.List;
 
 /** Response of the calls that submit mail. */
 final class SubmissionSupport {
@@ -16,17 +18,13 @@ final class SubmissionSupport {
       throws IOException {
     exchange.json(
         HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("id", accepted.id().toString());
-          json.writeStringField("from", mail.sender());
-          json.writeArrayFieldStart("to");
-          for (Mailbox mailbox : mail.recipients()) {
-            json.writeString(mailbox.address());
-          }
-          json.writeEndArray();
-          json.writeStringField("response", "Message queued as " + accepted.id());
-          json.writeEndObject();
-        });
+        Json.of(
+            new Queued(
+                accepted.id().toString(),
+                mail.sender(),
+                mail.recipients().stream().map(Mailbox::address).toList(),
+                "Message queued as " + accepted.id())));
   }
+
+  private record Queued(String id, String from, List<String> to, String response) {}
 }

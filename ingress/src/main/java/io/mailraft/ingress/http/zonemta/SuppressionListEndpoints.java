@@ -15,6 +15,7 @@ import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.policy.json.Json;
 import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.model.QueueException;
@@ -100,14 +101,7 @@ final class SuppressionListEndpoints {
             .orElseThrow();
     exchange.json(
         HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeObjectFieldStart("suppressed");
-          json.writeStringField("id", stored);
-          json.writeStringField(kind(stored), stored);
-          json.writeEndObject();
-          json.writeEndObject();
-        });
+        Json.of(Map.of("suppressed", Json.object().put("id", stored).put(kind(stored), stored))));
   }
 
   void remove(HttpCall exchange) throws IOException, QueueException {
@@ -127,13 +121,7 @@ final class SuppressionListEndpoints {
           "NotFound",
           "no entry has the id " + InputException.quoted(id) + "; ids are addresses or domains");
     }
-    exchange.json(
-        HttpStatus.OK,
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("deleted", id);
-          json.writeEndObject();
-        });
+    exchange.json(HttpStatus.OK, Json.of(Map.of("deleted", id)));
   }
 
   /** Returns the parameters of the query and of the body, which is a form or JSON, as ZoneMTA. */

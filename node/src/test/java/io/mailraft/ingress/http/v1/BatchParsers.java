@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.v1;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.node.HttpConfig;
@@ -8,7 +9,6 @@ import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.http.submission.HttpAcceptMetrics;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.ingress.json.JsonTree;
 import io.mailraft.ingress.smtp.SmtpParsers;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
@@ -57,7 +57,7 @@ public final class BatchParsers {
         JsonReader reader = reader(json, file)) {
       reader.fingerprint();
       reader.next();
-      if (!(JsonTree.read(reader, 1 << 20) instanceof JsonTree.Fields item)) {
+      if (!(reader.tree(1 << 20) instanceof ObjectNode item)) {
         return false;
       }
       TemplateMerger.merge(item, item, OutputStream.nullOutputStream());

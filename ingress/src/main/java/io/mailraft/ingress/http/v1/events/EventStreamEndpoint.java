@@ -1,7 +1,5 @@
 package io.mailraft.ingress.http.v1.events;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.api.EventNames;
 import io.mailraft.ingress.http.server.BlockingCalls;
@@ -10,6 +8,7 @@ import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
+import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.MessageHistory;
@@ -17,7 +16,6 @@ import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,7 +37,6 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
   private static final String PREAMBLE = "retry: 1000\n\n";
   private static final String KEEP_ALIVE = ": nothing happened\n\n";
   private static final String GAP = "event: gap\ndata: {}\n\n";
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final QueueAccess access;
   private final EventJson events;
@@ -122,17 +119,14 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
   }
 
   private String text(StreamPage.Item item) throws IOException {
-    StringWriter data = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(data)) {
-      events.write(json, item.event());
-    }
+    String data = Json.text(json -> events.write(json, item.event()));
     return "id: "
         + item.cursor()
         + "\nevent: "
         + EventNames.of(item.event().what())
         + "\ndata: "
         // A line break would end the data field. JSON strings contain none.
-        + data.toString().replace('\n', ' ').replace('\r', ' ')
+        + data.replace('\n', ' ').replace('\r', ' ')
         + "\n\n";
   }
 
