@@ -216,20 +216,27 @@ public final class HeaderFields implements Iterable<HeaderFields.Field> {
   private @Nullable Field fieldFrom(int lineStart) {
     int start = lineStart;
     while (start < length && !isEmptyLine(start)) {
-      int end = start;
+      int nameEnd = nameEnd(section, start, length);
+      int end = Math.max(start, nameEnd);
       do {
-        while (end < length && section[end] != '\n') {
-          end++;
-        }
-        end = Math.min(end + 1, length);
+        end = lineEnd(section, end, length);
       } while (end < length && isBlank(section[end]));
-      int nameEnd = nameEnd(section, start, end);
       if (nameEnd >= 0) {
         return new Field(section, start, nameEnd, end);
       }
       start = end;
     }
     return null;
+  }
+
+  /** Returns the offset after the next LF, or else the end. */
+  private static int lineEnd(byte[] bytes, int from, int end) {
+    for (int i = from; i < end; i++) {
+      if (bytes[i] == '\n') {
+        return i + 1;
+      }
+    }
+    return end;
   }
 
   private boolean isEmptyLine(int start) {

@@ -1,6 +1,7 @@
 package io.mailraft.mail.syntax;
 
 import io.mailraft.config.value.TextForm;
+import java.util.BitSet;
 
 /**
  * The tokenizer of structured header fields (RFC 5322 3.2), such as address lists and Content-Type.
@@ -32,6 +33,7 @@ public final class FieldTokenizer {
   }
 
   /** Variant of the lexical rules. */
+  @SuppressWarnings("ImmutableEnumChecker") // Only the constructor changes the set.
   public enum Syntax {
     /** Address lists (RFC 5322 3.4). */
     ADDRESSES(ADDRESS_SPECIALS, true),
@@ -42,11 +44,11 @@ public final class FieldTokenizer {
     /** Fields of MIME (RFC 2045 5.1). */
     MIME(ADDRESS_SPECIALS + "@/?=", false);
 
-    private final String specials;
+    private final BitSet specials = new BitSet();
     private final boolean hasLiterals;
 
     Syntax(String specials, boolean hasLiterals) {
-      this.specials = specials;
+      specials.chars().forEach(this.specials::set);
       this.hasLiterals = hasLiterals;
     }
   }
@@ -117,8 +119,7 @@ public final class FieldTokenizer {
   }
 
   private boolean isSpecial(char c) {
-    // No special character is above ']', so most letters need no search.
-    return c <= ']' && syntax.specials.indexOf(c) >= 0;
+    return syntax.specials.get(c);
   }
 
   /** Returns the position of the character that closes a quoted string or a comment, or -1. */
