@@ -25,6 +25,7 @@ import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,9 +87,9 @@ public final class SuppressionCommand extends AdminCommand {
       Suppression.Builder entry =
           Suppression.newBuilder().setAccount(account).setReason(reason).setSource(source);
       if (!expire.isEmpty()) {
+        Duration time = command.duration("--expire", expire);
         // Wall clock, because the entry ends at a time of the calendar.
-        entry.setUntilMillis(
-            Instant.now().plus(command.duration("--expire", expire)).toEpochMilli());
+        entry.setUntilMillis(Instant.now().plus(time).toEpochMilli());
       }
       return entry.build();
     }
