@@ -103,10 +103,12 @@ final class CodeNeedsAdminTest {
   @Test
   void i12_only_methods_for_admins_reach_the_readers_of_code_and_documents() throws Exception {
     Set<String> found = new TreeSet<>();
-    try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        if (READS_CODE.matcher(Files.readString(file)).find()) {
-          found.add(file.getFileName().toString().replace(".java", ""));
+    for (String module : List.of("admin", "feedback", "ingress", "node", "policy", "security")) {
+      try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
+        for (Path file : files.filter(Files::isRegularFile).toList()) {
+          if (READS_CODE.matcher(Files.readString(file)).find()) {
+            found.add(file.getFileName().toString().replace(".java", ""));
+          }
         }
       }
     }
