@@ -222,14 +222,14 @@ class ConfigTest {
         apply(
             one,
             get(one).replace("\nzones:\n", "\nzones:\n  us:\n    pool: [{ address: 224.0.0.1 }]\n")
-                + "receivers: { a.example: {} }\n");
+                + "notifications: { delayAfter: 0s }\n");
     assertThat(wrong.code()).isEqualTo(2);
     long lines = get(one).lines().count();
     assertThat(wrong.err().lines())
         .containsExactly(
             "%s:%d: zones.us.pool[0].address: 224.0.0.1 is not a usable source address; give an address of a node"
                 .formatted(directory.resolve("cluster.yaml"), 4),
-            "%s:%d: receivers.a.example: sets nothing; give a setting, like rate: 600/minute"
+            "%s:%d: notifications.delayAfter: 0s is not in 1s to 30d"
                 .formatted(directory.resolve("cluster.yaml"), lines + 3));
 
     CommandResult dry = apply(other, withZone(get(other), "us", "us.example"), "--dry-run");
