@@ -103,7 +103,7 @@ class ConfigHookTest {
             key -> {
               assertThat(key.getDomainName()).isEqualTo("example.org");
               assertThat(key.getKeySelector()).isEqualTo("s1");
-              assertThat(key.getPrivateKey()).isEqualTo("-----BEGIN");
+              assertThat(key.getId()).isEqualTo("stored -----BEGIN");
             });
     assertThat(listener.uploads.stored.getLast().recipients().getFirst().getZone())
         .isEqualTo("bulk");

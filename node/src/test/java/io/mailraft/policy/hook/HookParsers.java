@@ -2,6 +2,7 @@ package io.mailraft.policy.hook;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.mailraft.api.log.DkimKey;
 import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.header.MimeParsers;
 import io.mailraft.plugin.Client;
@@ -43,6 +44,6 @@ public final class HookParsers {
   }
 
   public static Object zoneMtaAnswer(byte[] json) throws IOException, HookException {
-    return HookDecisionReader.read(json);
+    return HookDecisionReader.read(json, (_, _, _) -> DkimKey.getDefaultInstance());
   }
 }

@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.api.log.DkimChoice;
+import io.mailraft.api.log.DkimKey;
 import java.io.IOException;
 
 /** Storage of the DKIM keys that the answers of hooks contain. */
@@ -8,9 +8,10 @@ import java.io.IOException;
 public interface DkimKeyStorage {
 
   /**
-   * Stores private keys, and returns the choice with their ids instead.
+   * Stores a private key, and returns the reference to it that a message can contain.
    *
-   * @throws IOException if a key is invalid; the message contains nothing of the key
+   * @param pem private key in PEM format
+   * @throws IOException if the key or a name is invalid; the message contains nothing of the key
    */
-  DkimChoice store(DkimChoice choice) throws IOException;
+  DkimKey store(String domain, String selector, String pem) throws IOException;
 }

@@ -2,11 +2,12 @@ package io.mailraft.policy.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.log.DkimChoice;
-import io.mailraft.api.log.DkimKey;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.json.Json;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Parser of the JSON answers of ZoneMTA's http-config. Ignores unknown fields. */
@@ -18,13 +19,15 @@ final class HookDecisionReader {
   private HookDecisionReader() {}
 
   /**
-   * Parses an answer. An empty one changes nothing.
+   * Parses an answer. An empty one changes nothing. Stores the DKIM keys of a valid answer that is
+   * no refusal.
    *
    * @throws HookException if the application refuses the message
    * @throws IOException if the answer is invalid; the exception text contains nothing of the
    *     answer, which can hold a private key
    */
-  static HookDecision read(byte[] answer) throws IOException, HookException {
+  static HookDecision read(byte[] answer, DkimKeyStorage storage)
+      throws IOException, HookException {
     if (answer.length == 0) {
       return HookDecision.NONE;
     }
@@ -35,12 +38,15 @@ final class HookDecisionReader {
       throw new IOException("rewriteFrom: expected an email address");
     }
     long millis = Math.min(number(json, "deferDelivery"), DEFER_MAX.toMillis());
+    JsonNode dkim = json.path("dkim");
+    List<Key> keys = keys(dkim);
+    String hashAlgo = text(dkim, "hashAlgo").orElse("");
     HookDecision decision =
         new HookDecision(
             sender,
             millis <= 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis)),
             text(json, "sendingZone").filter(zone -> !zone.isBlank()),
-            dkim(json.path("dkim")),
+            Optional.empty(),
             Optional.empty(),
             Optional.empty());
     // Any value except null, false and the empty string is an error, for example true.
@@ -49,7 +55,14 @@ final class HookDecisionReader {
     if (hasError || (code >= 400 && code <= 599)) {
       throw HookException.refused(code, error.isTextual() ? error.textValue() : "");
     }
-    return decision;
+    if (isAbsent(dkim)) {
+      return decision;
+    }
+    DkimChoice.Builder choice = DkimChoice.newBuilder().setHashAlgo(hashAlgo);
+    for (Key key : keys) {
+      choice.addKeys(storage.store(key.domain(), key.selector(), key.pem()));
+    }
+    return decision.withDkim(choice.build());
   }
 
   /** Returns a valid address in the form of a reverse path, or the empty string. */
@@ -61,35 +74,29 @@ final class HookDecisionReader {
         .orElse("");
   }
 
-  private static Optional<DkimChoice> dkim(JsonNode dkim) throws IOException {
-    if (isAbsent(dkim)) {
-      return Optional.empty();
-    }
-    if (!dkim.isObject()) {
+  private record Key(String domain, String selector, String pem) {}
+
+  private static List<Key> keys(JsonNode dkim) throws IOException {
+    if (!isAbsent(dkim) && !dkim.isObject()) {
       throw new IOException("dkim: expected an object");
     }
-    DkimChoice.Builder result = DkimChoice.newBuilder();
-    text(dkim, "hashAlgo").ifPresent(result::setHashAlgo);
-    JsonNode keys = dkim.path("keys");
-    if (keys.isArray()) {
-      if (keys.size() > KEYS_MAX) {
-        throw new IOException("dkim.keys: more than " + KEYS_MAX);
-      }
-      for (JsonNode key : keys) {
-        result.addKeys(key(key));
-      }
-    } else if (!isAbsent(keys)) {
-      result.addKeys(key(keys));
+    JsonNode given = dkim.path("keys");
+    if (!given.isArray()) {
+      return isAbsent(given) ? List.of() : List.of(key(given));
     }
-    return Optional.of(result.build());
+    if (given.size() > KEYS_MAX) {
+      throw new IOException("dkim.keys: more than " + KEYS_MAX);
+    }
+    List<Key> keys = new ArrayList<>();
+    for (JsonNode key : given) {
+      keys.add(key(key));
+    }
+    return keys;
   }
 
-  private static DkimKey key(JsonNode key) throws IOException {
-    return DkimKey.newBuilder()
-        .setDomainName(keyField(key, "domainName"))
-        .setKeySelector(keyField(key, "keySelector"))
-        .setPrivateKey(keyField(key, "privateKey"))
-        .build();
+  private static Key key(JsonNode key) throws IOException {
+    return new Key(
+        keyField(key, "domainName"), keyField(key, "keySelector"), keyField(key, "privateKey"));
   }
 
   private static String keyField(JsonNode key, String name) throws IOException {

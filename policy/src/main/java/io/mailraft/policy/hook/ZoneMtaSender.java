@@ -66,11 +66,7 @@ final class ZoneMtaSender implements AutoCloseable {
               + " JSON object");
     }
     try {
-      HookDecision decision = HookDecisionReader.read(answer.body());
-      return new Answer.Accepted(
-          decision.dkim().isPresent()
-              ? decision.withDkim(keys.store(decision.dkim().get()))
-              : decision);
+      return new Answer.Accepted(HookDecisionReader.read(answer.body(), keys));
     } catch (HookException refusal) {
       return new Answer.Refused(refusal);
     }

@@ -1,5 +1,6 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.api.log.DkimKey;
 import io.mailraft.config.hook.HttpHookConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -30,7 +31,17 @@ public final class ZoneMtaHooks implements Supplier<HookChain>, AutoCloseable {
 
   /** Returns a chain whose hook checks senders. It passes DKIM keys on without storing them. */
   public static ZoneMtaHooks sender(HttpHookConfig config) {
-    return new ZoneMtaHooks(config, new ZoneMtaSender(config, _ -> Optional.empty(), keys -> keys));
+    return new ZoneMtaHooks(
+        config,
+        new ZoneMtaSender(
+            config,
+            _ -> Optional.empty(),
+            (domain, selector, pem) ->
+                DkimKey.newBuilder()
+                    .setDomainName(domain)
+                    .setKeySelector(selector)
+                    .setId("stored " + pem)
+                    .build()));
   }
 
   /** Returns the chain, which the caller must close. */

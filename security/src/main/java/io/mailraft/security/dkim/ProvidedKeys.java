@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.SigningKey;
@@ -66,29 +65,26 @@ public final class ProvidedKeys {
   }
 
   /**
-   * Stores the keys of an answer, and returns the answer with their ids instead of the private
-   * keys. An id is empty if the key cannot be stored now.
+   * Stores a private key in PEM format, and returns the reference to it. Its id is empty if the key
+   * cannot be stored now.
    *
-   * @throws IOException if a key is invalid; the message contains nothing of the key
+   * @throws IOException if the key or a name is invalid; the message contains nothing of the key
    */
-  public DkimChoice store(DkimChoice choice) throws IOException {
-    DkimChoice.Builder stored = choice.toBuilder().clearKeys();
-    for (io.mailraft.api.log.DkimKey key : choice.getKeysList()) {
-      Optional<String> domain = DomainName.of(key.getDomainName());
-      Optional<String> selector = DomainName.of(key.getKeySelector());
-      if (domain.isEmpty() || selector.isEmpty()) {
-        throw new IOException("dkim.keys: invalid domainName or keySelector");
-      }
-      stored.addKeys(
-          io.mailraft.api.log.DkimKey.newBuilder()
-              .setDomainName(domain.get())
-              .setKeySelector(selector.get())
-              .setId(store(domain.get(), selector.get(), key.getPrivateKey())));
+  public io.mailraft.api.log.DkimKey store(String domainName, String keySelector, String pem)
+      throws IOException {
+    Optional<String> domain = DomainName.of(domainName);
+    Optional<String> selector = DomainName.of(keySelector);
+    if (domain.isEmpty() || selector.isEmpty()) {
+      throw new IOException("dkim.keys: invalid domainName or keySelector");
     }
-    return stored.build();
+    return io.mailraft.api.log.DkimKey.newBuilder()
+        .setDomainName(domain.get())
+        .setKeySelector(selector.get())
+        .setId(write(domain.get(), selector.get(), pem))
+        .build();
   }
 
-  private String store(String domain, String selector, String pem) throws IOException {
+  private String write(String domain, String selector, String pem) throws IOException {
     String id = id(domain + "/" + selector + "/" + pem);
     if (known.getIfPresent(id) != null) {
       return id;

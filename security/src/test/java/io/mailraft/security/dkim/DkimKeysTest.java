@@ -3,7 +3,6 @@ package io.mailraft.security.dkim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.node.PrivateFiles;
@@ -258,26 +257,16 @@ class DkimKeysTest {
   @Test
   void keys_of_the_application_are_stored_once_and_replace_those_of_the_domain() throws Exception {
     DkimKeyPair pair = DkimKeyPair.generate(KeyAlgorithm.RSA);
-    DkimChoice choice =
-        DkimChoice.newBuilder()
-            .addKeys(
-                io.mailraft.api.log.DkimKey.newBuilder()
-                    .setDomainName("App.example")
-                    .setKeySelector("s9")
-                    .setPrivateKey(pem(pair)))
-            .build();
-    DkimChoice stored = provided.store(choice);
-    assertThat(provided.store(choice)).isEqualTo(stored);
+    var stored = provided.store("App.example", "s9", pem(pair));
+    assertThat(provided.store("App.example", "s9", pem(pair))).isEqualTo(stored);
     assertThat(stored.toString()).doesNotContain("PRIVATE");
     assertThat(queue.entries().list(SealedEntries.PROVIDED_DKIM_KEY.namespace(), "", "", 10))
         .hasSize(1);
-    Selection selection = select("From: a@seen.example\r\n", List.of(stored.getKeys(0).getId()));
+    Selection selection = select("From: a@seen.example\r\n", List.of(stored.getId()));
     assertThat(selection.keys())
         .extracting(SigningKey::toString)
         .containsExactly("s9._domainkey.app.example");
-    DkimChoice invalid =
-        DkimChoice.newBuilder().addKeys(choice.getKeys(0).toBuilder().setPrivateKey("x")).build();
-    assertThatThrownBy(() -> provided.store(invalid))
+    assertThatThrownBy(() -> provided.store("App.example", "s9", "x"))
         .isInstanceOf(IOException.class)
         .hasMessage("dkim.keys: no private key in PEM format found");
   }
