@@ -49,6 +49,9 @@ class MixedVersionsTest {
    */
   private static final List<Duration> HALFWAY = List.of(Duration.ofHours(1), Duration.ofHours(30));
 
+  /** A node of the next release has no ahead-of-time cache, and starts while others are busy. */
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+
   private static NodeLauncher next;
 
   @TempDir private Path directory;
@@ -182,7 +185,7 @@ class MixedVersionsTest {
     try (LoadClient load = run.load(MESSAGES, run.deliveryLedger.acceptedMessages())) {
       run.awaitProgress(20);
       assertThat(node.stop(ClusterRun.TIMEOUT)).as("exit code of %s", node.id()).isZero();
-      run.cluster.startAll(ClusterRun.TIMEOUT);
+      run.cluster.startAll(START_TIMEOUT);
       assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
     }
   }
@@ -249,7 +252,7 @@ class MixedVersionsTest {
     assertThat(Files.readString(node.errorLog()).substring((int) logged))
         .contains("start version " + NextRelease.VERSION + " or newer");
     upgraded.add(node.id());
-    run.cluster.startAll(ClusterRun.TIMEOUT);
+    run.cluster.startAll(START_TIMEOUT);
   }
 
   /** Sends mail through every node, then compares the replicas. */
