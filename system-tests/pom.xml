@@ -86,6 +86,8 @@
           <environmentVariables>
             <!-- Ryuk would need an image from a registry. The tests remove their containers themselves. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
+            <!-- Inside of a container, Testcontainers would fetch an image to find the address of the engine. -->
+            <TESTCONTAINERS_HOST_OVERRIDE>127.0.0.1</TESTCONTAINERS_HOST_OVERRIDE>
           </environmentVariables>
         </configuration>
       </plugin>
