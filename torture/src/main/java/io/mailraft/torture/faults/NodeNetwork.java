@@ -124,14 +124,17 @@ public final class NodeNetwork implements AutoCloseable {
   private void allowForwarding() throws IOException {
     if (SystemCommands.unavailable("iptables").isEmpty()
         && SystemCommands.run("iptables", "-w", "-S", "FORWARD").contains("-P FORWARD DROP")) {
-      changeForwardingRule("--insert");
-      cleanupStack.push(() -> changeForwardingRule("--delete"));
+      // The second name matches the bridges of delayed links.
+      for (String name : List.of(bridge(), bridge() + "-+")) {
+        changeForwardingRule("--insert", name);
+        cleanupStack.push(() -> changeForwardingRule("--delete", name));
+      }
     }
   }
 
-  private void changeForwardingRule(String command) throws IOException {
+  private void changeForwardingRule(String command, String bridge) throws IOException {
     SystemCommands.run(
-        "iptables", "-w", command, "FORWARD", "-i", bridge(), "-o", bridge(), "-j", "ACCEPT");
+        "iptables", "-w", command, "FORWARD", "-i", bridge, "-o", bridge, "-j", "ACCEPT");
   }
 
   private void addNode(String node) throws IOException {
