@@ -52,6 +52,13 @@ class MixedVersionsTest {
   /** A node of the next release has no ahead-of-time cache, and starts while others are busy. */
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
+  /** Mail that is open while the clocks jump looks delayed, so its senders would be notified. */
+  private static final String SETTINGS =
+      """
+      delivery: { helo: "${node}.example", retry: [10s] }
+      notifications: { default: [failure] }
+      """;
+
   private static NodeLauncher next;
 
   @TempDir private Path directory;
@@ -93,7 +100,12 @@ class MixedVersionsTest {
             name,
             3,
             this::action,
-            options -> options.withLauncher(chosen).withEnvironments(environments).withShards(2))) {
+            options ->
+                options
+                    .withLauncher(chosen)
+                    .withEnvironments(environments)
+                    .withShards(2)
+                    .withSettings(SETTINGS))) {
       exchangeMail(run);
       NodeProcess leader = run.leader();
       List<NodeProcess> order = new ArrayList<>(run.cluster.nodes());
