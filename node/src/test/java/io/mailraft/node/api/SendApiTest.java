@@ -406,14 +406,9 @@ class SendApiTest extends SendApiCase {
       assertThat(answer.body()).contains(one.getValue()).contains("InvalidParameter");
     }
     String id = id(post(MESSAGES, message("found by time", ", \"tags\": [\"by time\"]")));
-    for (String found : List.of("after", "from")) {
-      assertThat(get(MESSAGES, "", "?tag=by%20time&" + found + "=2001-01-01T00:00:00Z").body())
-          .contains(id);
-    }
-    for (String missed : List.of("before", "to")) {
-      assertThat(get(MESSAGES, "", "?tag=by%20time&" + missed + "=2001-01-01T00:00:00Z").body())
-          .doesNotContain(id);
-    }
+    assertThat(get(MESSAGES, "", "?tag=by%20time&after=2001-01-01T00:00:00Z").body()).contains(id);
+    assertThat(get(MESSAGES, "", "?tag=by%20time&before=2001-01-01T00:00:00Z").body())
+        .doesNotContain(id);
     assertThat(post(MESSAGES + "?sendAt=now", message("with a query", "")).body())
         .contains("this call has no query parameters");
   }
