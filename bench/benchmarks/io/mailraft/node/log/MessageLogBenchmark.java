@@ -1,6 +1,5 @@
 package io.mailraft.node.log;
 
-import io.mailraft.config.node.LogConfig;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -8,6 +7,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.config.node.LogConfig;
+import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.queue.model.MessageId;
 import java.time.Duration;
 import java.util.List;

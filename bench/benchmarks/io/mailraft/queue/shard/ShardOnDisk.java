@@ -12,6 +12,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.RocksMemory;
