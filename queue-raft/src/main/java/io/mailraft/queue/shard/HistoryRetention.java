@@ -104,7 +104,7 @@ final class HistoryRetention {
                 stampMillis,
                 OVERSIZE_ROWS_MAX);
     long idsBefore = nowMillis - settings.rememberEnded().toMillis();
-    Range ids = rows(ShardKeys.BARE, idsFrom, idsBefore, stampMillis);
+    Range ids = rows(ShardKeys.ENDED_EXPIRY, idsFrom, idsBefore, stampMillis);
     // A message has several rows in the event stream. The stream must be trimmed at the same pace
     // as the timelines.
     long feedOld = oversize && timelines.any() ? Math.max(old, timelines.before()) : old;
@@ -134,7 +134,7 @@ final class HistoryRetention {
         Math.min(settings.timelineBytesMax().getAsLong() / BYTES_PER_NEWEST, NEWEST_MAX)
       };
       view.scanDown(
-          ShardKeys.EXPIRY,
+          ShardKeys.TIMELINE_EXPIRY,
           ShardKeys.millis(timelinesFrom),
           ShardKeys.millis(-1),
           (key, value) -> {
@@ -160,7 +160,7 @@ final class HistoryRetention {
   private long millisAt(long index) {
     long[] millis = {Long.MAX_VALUE};
     view.scan(
-        ShardKeys.FEED,
+        ShardKeys.EVENT_STREAM,
         ShardKeys.millis(index),
         ShardKeys.millis(-1),
         (key, value) -> {
@@ -175,7 +175,7 @@ final class HistoryRetention {
     long[] last = {-1};
     int[] rows = {0};
     view.scan(
-        ShardKeys.EXPIRY,
+        ShardKeys.TIMELINE_EXPIRY,
         ShardKeys.millis(timelinesFrom),
         ShardKeys.millis(end),
         (key, value) -> {
@@ -193,7 +193,7 @@ final class HistoryRetention {
   private long firstTimeline(long from, long before) {
     long[] first = {before};
     view.scan(
-        ShardKeys.EXPIRY,
+        ShardKeys.TIMELINE_EXPIRY,
         ShardKeys.millis(from),
         ShardKeys.millis(before),
         (key, value) -> {
@@ -206,7 +206,7 @@ final class HistoryRetention {
   /** Returns the next record for idempotency keys; empty if there is nothing to remove. */
   Optional<ForgetKeys> nextKeys(long nowMillis, long stampMillis) {
     long old = nowMillis - KEYS_REMEMBERED.toMillis();
-    Range keys = rows(ShardKeys.KEY_AGE, keysFrom, old, stampMillis);
+    Range keys = rows(ShardKeys.IDEMPOTENCY_EXPIRY, keysFrom, old, stampMillis);
     keysAfter = keys.next();
     if (!keys.any()) {
       keysDone();
@@ -258,7 +258,7 @@ final class HistoryRetention {
     long[] before = {feedFrom};
     int[] rows = {0};
     view.scan(
-        ShardKeys.FEED,
+        ShardKeys.EVENT_STREAM,
         ShardKeys.millis(feedFrom),
         ShardKeys.millis(-1),
         (key, value) -> {

@@ -33,7 +33,7 @@ final class IdempotencyKeys {
   record Entry(long stem, ByteString fingerprint) {}
 
   static Optional<Entry> find(IdempotencyKey key, ReadView view) {
-    return view.get(ShardKeys.KEY, key.getHash().toByteArray())
+    return view.get(ShardKeys.IDEMPOTENCY_KEY, key.getHash().toByteArray())
         .map(
             row ->
                 new Entry(
@@ -45,8 +45,9 @@ final class IdempotencyKeys {
     ByteString fingerprint = key.getFingerprint();
     ByteBuffer row = ByteBuffer.allocate(Long.BYTES + fingerprint.size()).putLong(id.stem());
     fingerprint.copyTo(row);
-    batch.put(ShardKeys.KEY, key.getHash().toByteArray(), row.array());
-    batch.put(ShardKeys.KEY_AGE, ShardKeys.keyAge(stampMillis, key.getHash()), ShardKeys.NONE);
+    batch.put(ShardKeys.IDEMPOTENCY_KEY, key.getHash().toByteArray(), row.array());
+    batch.put(
+        ShardKeys.IDEMPOTENCY_EXPIRY, ShardKeys.keyAge(stampMillis, key.getHash()), ShardKeys.NONE);
   }
 
   /**
@@ -58,7 +59,7 @@ final class IdempotencyKeys {
   static int forget(long fromMillis, long beforeMillis, int limit, Batch batch) {
     List<byte[]> old = new ArrayList<>();
     batch.scan(
-        ShardKeys.KEY_AGE,
+        ShardKeys.IDEMPOTENCY_EXPIRY,
         ShardKeys.millis(fromMillis),
         ShardKeys.millis(beforeMillis),
         (age, value) -> {
@@ -69,9 +70,9 @@ final class IdempotencyKeys {
     for (byte[] age : old) {
       // An earlier record in the same entry may have removed this key, and the key may belong to a
       // new message since. Scans do not see changes of the current batch.
-      if (batch.get(ShardKeys.KEY_AGE, age).isPresent()) {
-        batch.delete(ShardKeys.KEY_AGE, age);
-        batch.delete(ShardKeys.KEY, ShardKeys.lastKey(age));
+      if (batch.get(ShardKeys.IDEMPOTENCY_EXPIRY, age).isPresent()) {
+        batch.delete(ShardKeys.IDEMPOTENCY_EXPIRY, age);
+        batch.delete(ShardKeys.IDEMPOTENCY_KEY, ShardKeys.lastKey(age));
         removed++;
       }
     }

@@ -114,7 +114,7 @@ final class MessageTable {
       batch.put(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id), ShardKeys.NONE);
     }
     if (rows.size() > 1) {
-      batch.put(ShardKeys.OPEN, uploadKey, ShardKeys.number(rows.size()));
+      batch.put(ShardKeys.OPEN_COUNT, uploadKey, ShardKeys.number(rows.size()));
     }
     for (int i = 0; i < rows.size(); i++) {
       DeliveryId delivery = new DeliveryId(id, i + 1);
@@ -240,15 +240,15 @@ final class MessageTable {
     if (message.getRecipients() > 1) {
       byte[] count =
           batch
-              .get(ShardKeys.OPEN, key)
+              .get(ShardKeys.OPEN_COUNT, key)
               .orElseThrow(
                   () -> new ApplyException("missing count of open deliveries of message " + id));
       int open = ShardKeys.number(count) - 1;
       if (open > 0) {
-        batch.put(ShardKeys.OPEN, key, ShardKeys.number(open));
+        batch.put(ShardKeys.OPEN_COUNT, key, ShardKeys.number(open));
         return;
       }
-      batch.delete(ShardKeys.OPEN, key);
+      batch.delete(ShardKeys.OPEN_COUNT, key);
     }
     // Most messages have one recipient and no notification. They need no read.
     boolean mayBeNotified = added || row.getDelayNotified() || message.getRecipients() > 1;
@@ -294,13 +294,13 @@ final class MessageTable {
 
   private static boolean isKnown(MessageId id, ReadView view) {
     byte[] key = ShardKeys.message(id);
-    return view.contains(ShardKeys.MESSAGE, key) || view.contains(ShardKeys.ENDED, key);
+    return view.contains(ShardKeys.MESSAGE, key) || view.contains(ShardKeys.ENDED_MESSAGE, key);
   }
 
   /** Returns whether there is any message, open or ended. */
   static boolean hasRows(ReadView view) {
     AtomicBoolean found = new AtomicBoolean();
-    for (Table table : List.of(ShardKeys.MESSAGE, ShardKeys.ENDED)) {
+    for (Table table : List.of(ShardKeys.MESSAGE, ShardKeys.ENDED_MESSAGE)) {
       view.scan(
           table,
           new byte[0],

@@ -238,7 +238,7 @@ public final class OrderedDeliveryReader {
   private List<DeliveryId> candidates(Source source, DeliveryId from, int limit) {
     return switch (source) {
       case Source.Open() -> messages(ShardKeys.MESSAGE, from, limit);
-      case Source.Ended() -> messages(ShardKeys.ENDED, from, limit);
+      case Source.Ended() -> messages(ShardKeys.ENDED_MESSAGE, from, limit);
       case Source.Message(MessageId id) ->
           id.compareTo(from.message()) > 0 || startsWithin(id, from)
               ? List.of(new DeliveryId(id, 0))
@@ -275,7 +275,7 @@ public final class OrderedDeliveryReader {
   private List<DeliveryId> rows(SearchRow.Kind kind, String value, DeliveryId from, int limit) {
     List<DeliveryId> found = new ArrayList<>();
     view.scan(
-        ShardKeys.FIND,
+        ShardKeys.SEARCH_INDEX,
         SearchRow.key(kind, value, from.message(), 0),
         SearchRow.key(kind, value, LAST, 0),
         (key, none) -> {

@@ -104,7 +104,7 @@ public final class TimelineReader {
   public void prefetchMessages(Collection<MessageId> ids) {
     List<byte[]> keys = ids.stream().distinct().map(ShardKeys::message).toList();
     view.prefetch(ShardKeys.MESSAGE, keys);
-    view.prefetch(ShardKeys.ENDED, keys);
+    view.prefetch(ShardKeys.ENDED_MESSAGE, keys);
   }
 
   /** Announces reads of events and their messages, as {@link ReadView#prefetch}. */
@@ -225,7 +225,7 @@ public final class TimelineReader {
     Position begin = after.compareTo(start) < 0 ? start : after;
     Position[] end = {begin};
     view.scan(
-        ShardKeys.FEED,
+        ShardKeys.EVENT_STREAM,
         ShardKeys.millis(begin.index()),
         ShardKeys.millis(last.index() + 1),
         (key, value) -> {
@@ -251,7 +251,7 @@ public final class TimelineReader {
   public Optional<Position> positionAt(long millis) {
     long[] last = {-1};
     view.scanDown(
-        ShardKeys.FEED,
+        ShardKeys.EVENT_STREAM,
         ShardKeys.FIRST,
         ShardKeys.millis(-1),
         (key, value) -> {
@@ -268,7 +268,7 @@ public final class TimelineReader {
       long middle = (low + high) >>> 1;
       long[] row = {high, Long.MAX_VALUE};
       view.scan(
-          ShardKeys.FEED,
+          ShardKeys.EVENT_STREAM,
           ShardKeys.millis(middle),
           ShardKeys.millis(high + 1),
           (key, value) -> {
@@ -293,7 +293,7 @@ public final class TimelineReader {
     long[] first = {-1};
     if (streamStart().index() > 0) {
       view.scan(
-          ShardKeys.FEED,
+          ShardKeys.EVENT_STREAM,
           ShardKeys.millis(streamStart().index()),
           ShardKeys.millis(-1),
           (key, value) -> {
@@ -321,7 +321,7 @@ public final class TimelineReader {
   public List<Found> find(Source source, MessageId from, MessageId before, int limit) {
     return switch (source) {
       case Source.Open() -> table(ShardKeys.MESSAGE, from, before, limit);
-      case Source.Ended() -> table(ShardKeys.ENDED, from, before, limit);
+      case Source.Ended() -> table(ShardKeys.ENDED_MESSAGE, from, before, limit);
       case Source.Sender(String address) ->
           find(SearchRow.Kind.SENDER, address, from, before, limit);
       case Source.Recipient(String address) ->
@@ -353,7 +353,7 @@ public final class TimelineReader {
       SearchRow.Kind kind, String value, MessageId from, MessageId before, int limit) {
     List<Found> found = new ArrayList<>();
     view.scanDown(
-        ShardKeys.FIND,
+        ShardKeys.SEARCH_INDEX,
         SearchRow.key(kind, value, from, 0),
         SearchRow.key(kind, value, before, 0),
         (key, none) -> {

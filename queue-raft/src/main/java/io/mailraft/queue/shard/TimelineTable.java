@@ -86,7 +86,7 @@ final class TimelineTable {
   void write(Batch batch) {
     if (!feed.isEmpty()) {
       byte[] value = EventRow.of(at.stampMillis(), feed);
-      batch.put(ShardKeys.FEED, ShardKeys.millis(at.index()), value);
+      batch.put(ShardKeys.EVENT_STREAM, ShardKeys.millis(at.index()), value);
       count(Long.BYTES + value.length);
       feed.clear();
     }
@@ -113,7 +113,7 @@ final class TimelineTable {
             .build();
     feed.add(id);
     for (byte[] key : SearchRow.keys(id, message, deliveries)) {
-      batch.put(ShardKeys.FIND, key, ShardKeys.NONE);
+      batch.put(ShardKeys.SEARCH_INDEX, key, ShardKeys.NONE);
       count(key.length);
     }
     return positioned;
@@ -245,10 +245,10 @@ final class TimelineTable {
   void messageEnded(MessageId id, StoredMessage message, long stampMillis, Batch batch) {
     byte[] key = ShardKeys.message(id);
     byte[] row = EndedRow.of(message, stampMillis).toByteArray();
-    batch.put(ShardKeys.ENDED, key, row);
+    batch.put(ShardKeys.ENDED_MESSAGE, key, row);
     byte[] expiry = ShardKeys.timed(stampMillis, id);
     byte[] recipients = ShardKeys.number(message.getRecipients());
-    batch.put(ShardKeys.EXPIRY, expiry, recipients);
+    batch.put(ShardKeys.TIMELINE_EXPIRY, expiry, recipients);
     count((long) key.length + row.length + expiry.length + recipients.length);
   }
 
@@ -270,7 +270,7 @@ final class TimelineTable {
     List<byte[]> keys = new ArrayList<>();
     int[] weight = {0};
     batch.scan(
-        ShardKeys.EXPIRY,
+        ShardKeys.TIMELINE_EXPIRY,
         ShardKeys.millis(fromMillis),
         ShardKeys.millis(beforeMillis),
         (key, value) -> {
@@ -283,7 +283,7 @@ final class TimelineTable {
     for (byte[] key : keys) {
       // An earlier record in the same entry may have removed the row. Scans do not see changes of
       // the current batch.
-      if (batch.get(ShardKeys.EXPIRY, key).isEmpty()) {
+      if (batch.get(ShardKeys.TIMELINE_EXPIRY, key).isEmpty()) {
         continue;
       }
       events += dropEvents(ShardKeys.lastMessage(key), limit - events, batch);
@@ -334,7 +334,7 @@ final class TimelineTable {
     byte[] key = ShardKeys.message(id);
     byte[] row =
         batch
-            .get(ShardKeys.ENDED, key)
+            .get(ShardKeys.ENDED_MESSAGE, key)
             .orElseThrow(() -> new ApplyException("missing row of ended message " + id));
     StoredMessage message = EndedRow.parse(id, row);
     List<StoredDelivery> deliveries = new ArrayList<>();
@@ -348,27 +348,27 @@ final class TimelineTable {
       batch.delete(ShardKeys.DELIVERY, deliveryKey);
       count(-((long) deliveryKey.length + found.getSerializedSize()));
     }
-    for (byte[] find : SearchRow.keys(id, message, deliveries)) {
-      batch.delete(ShardKeys.FIND, find);
-      count(-find.length);
+    for (byte[] searchKey : SearchRow.keys(id, message, deliveries)) {
+      batch.delete(ShardKeys.SEARCH_INDEX, searchKey);
+      count(-searchKey.length);
     }
-    batch.delete(ShardKeys.EXPIRY, expiry);
-    batch.delete(ShardKeys.ENDED, key);
+    batch.delete(ShardKeys.TIMELINE_EXPIRY, expiry);
+    batch.delete(ShardKeys.ENDED_MESSAGE, key);
     count(-((long) expiry.length + Integer.BYTES + key.length + row.length));
     if (!dropId) {
       long ended = message.getEndedMillis();
       batch.put(
-          ShardKeys.ENDED,
+          ShardKeys.ENDED_MESSAGE,
           key,
           StoredMessage.newBuilder().setEndedMillis(ended).build().toByteArray());
-      batch.put(ShardKeys.BARE, ShardKeys.timed(ended, id), ShardKeys.NONE);
+      batch.put(ShardKeys.ENDED_EXPIRY, ShardKeys.timed(ended, id), ShardKeys.NONE);
     }
   }
 
   private static int forgetIds(long fromMillis, long beforeMillis, int limit, Batch batch) {
     List<byte[]> keys = new ArrayList<>();
     batch.scan(
-        ShardKeys.BARE,
+        ShardKeys.ENDED_EXPIRY,
         ShardKeys.millis(fromMillis),
         ShardKeys.millis(beforeMillis),
         (key, value) -> {
@@ -377,9 +377,9 @@ final class TimelineTable {
         });
     int forgotten = 0;
     for (byte[] key : keys) {
-      if (batch.get(ShardKeys.BARE, key).isPresent()) {
-        batch.delete(ShardKeys.BARE, key);
-        batch.delete(ShardKeys.ENDED, ShardKeys.message(ShardKeys.lastMessage(key)));
+      if (batch.get(ShardKeys.ENDED_EXPIRY, key).isPresent()) {
+        batch.delete(ShardKeys.ENDED_EXPIRY, key);
+        batch.delete(ShardKeys.ENDED_MESSAGE, ShardKeys.message(ShardKeys.lastMessage(key)));
         forgotten++;
       }
     }
@@ -390,12 +390,12 @@ final class TimelineTable {
     int[] trimmed = {0};
     long[] next = {beforeIndex};
     batch.scan(
-        ShardKeys.FEED,
+        ShardKeys.EVENT_STREAM,
         ShardKeys.millis(fromIndex),
         ShardKeys.millis(beforeIndex),
         (key, value) -> {
-          if (batch.get(ShardKeys.FEED, key).isPresent()) {
-            batch.delete(ShardKeys.FEED, key);
+          if (batch.get(ShardKeys.EVENT_STREAM, key).isPresent()) {
+            batch.delete(ShardKeys.EVENT_STREAM, key);
             count(-((long) key.length + value.length));
             dropClusterEvents(ShardKeys.firstMillis(key), value, batch);
             trimmed[0]++;
@@ -443,6 +443,7 @@ final class TimelineTable {
    * the row contains only the time at which the message ended.
    */
   static Optional<StoredMessage> findEnded(MessageId id, ReadView view) {
-    return view.get(ShardKeys.ENDED, ShardKeys.message(id)).map(row -> EndedRow.parse(id, row));
+    return view.get(ShardKeys.ENDED_MESSAGE, ShardKeys.message(id))
+        .map(row -> EndedRow.parse(id, row));
   }
 }

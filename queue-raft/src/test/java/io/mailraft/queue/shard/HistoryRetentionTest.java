@@ -137,24 +137,24 @@ class HistoryRetentionTest {
     nowMillis += KEEP.toMillis();
     end(2, 1);
     assertThat(trim(retention)).isZero();
-    assertThat(rows(ShardKeys.EXPIRY)).isEqualTo(2);
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isEqualTo(2);
     nowMillis += 1;
     assertThat(trim(retention)).isEqualTo(1);
-    assertThat(rows(ShardKeys.EXPIRY)).isEqualTo(1);
-    assertThat(rows(ShardKeys.ENDED)).isEqualTo(1);
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isEqualTo(1);
+    assertThat(rows(ShardKeys.ENDED_MESSAGE)).isEqualTo(1);
     assertThat(rows(ShardKeys.DELIVERY)).isEqualTo(1);
     assertThat(rows(ShardKeys.EVENT)).isEqualTo(1);
     nowMillis += KEEP.toMillis() + 1;
     trim(retention);
     for (Table table :
         new Table[] {
-          ShardKeys.ENDED,
-          ShardKeys.EXPIRY,
-          ShardKeys.BARE,
+          ShardKeys.ENDED_MESSAGE,
+          ShardKeys.TIMELINE_EXPIRY,
+          ShardKeys.ENDED_EXPIRY,
           ShardKeys.DELIVERY,
           ShardKeys.EVENT,
-          ShardKeys.FEED,
-          ShardKeys.FIND
+          ShardKeys.EVENT_STREAM,
+          ShardKeys.SEARCH_INDEX
         }) {
       assertThat(rows(table)).as("rows of %s", table.name()).isZero();
     }
@@ -173,17 +173,17 @@ class HistoryRetentionTest {
     HistoryRetention retention =
         retention(1, () -> Optional.of(new UnreadEvents(after, bytesMax[0])));
     assertThat(trim(retention)).as("the history is larger than its limit").isPositive();
-    assertThat(rows(ShardKeys.EXPIRY)).as("messages that ended later").isEqualTo(501);
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).as("messages that ended later").isEqualTo(501);
     nowMillis += KEEP.toMillis() + 1;
     trim(retention);
-    assertThat(rows(ShardKeys.EXPIRY)).as("they are too old, but needed").isEqualTo(501);
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).as("they are too old, but needed").isEqualTo(501);
     TimelineReader reader = new TimelineReader(store);
     assertThat(reader.readStream(after, Position.END, 2_000))
         .satisfies(range -> assertThat(range.gap()).isFalse())
         .satisfies(range -> assertThat(range.references()).hasSize(1_000));
     bytesMax[0] /= 4;
     trim(retention);
-    assertThat(rows(ShardKeys.EXPIRY)).isBetween(1, 150);
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isBetween(1, 150);
     assertThat(reader.readStream(after, Position.END, 2_000).gap()).isTrue();
   }
 
@@ -204,10 +204,10 @@ class HistoryRetentionTest {
       assertThat(new TimelineReader(store).readStream(read, Position.END, 10).references())
           .hasSize(2);
     }
-    assertThat(rows(ShardKeys.EXPIRY)).as("older ones are removed").isBetween(64, 80);
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).as("older ones are removed").isBetween(64, 80);
     nowMillis += KEEP.toMillis() + 1;
     trim(retention);
-    assertThat(rows(ShardKeys.EXPIRY)).isZero();
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isZero();
   }
 
   @Test
@@ -254,7 +254,7 @@ class HistoryRetentionTest {
       before = rows(ShardKeys.EVENT);
     }
     assertThat(rows(ShardKeys.EVENT)).isZero();
-    assertThat(rows(ShardKeys.EXPIRY)).isZero();
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isZero();
     assertThat(stateMachine.historyBytes()).isZero();
   }
 
@@ -302,19 +302,19 @@ class HistoryRetentionTest {
     assertThat(stateMachine.historyBytes())
         .isLessThanOrEqualTo(bytesMax)
         .isGreaterThan(bytesMax / 3);
-    int kept = rows(ShardKeys.EXPIRY);
+    int kept = rows(ShardKeys.TIMELINE_EXPIRY);
     assertThat(kept).isBetween(50, 200);
-    assertThat(rows(ShardKeys.FEED)).as("the stream keeps pace").isEqualTo(2 * kept);
-    assertThat(rows(ShardKeys.ENDED)).as("remembered ids").isEqualTo(400);
-    assertThat(rows(ShardKeys.BARE)).isEqualTo(400 - kept);
+    assertThat(rows(ShardKeys.EVENT_STREAM)).as("the stream keeps pace").isEqualTo(2 * kept);
+    assertThat(rows(ShardKeys.ENDED_MESSAGE)).as("remembered ids").isEqualTo(400);
+    assertThat(rows(ShardKeys.ENDED_EXPIRY)).isEqualTo(400 - kept);
     assertThat(TimelineTable.findEnded(new MessageId(1, 0), store).map(EndedRow::isBare))
         .contains(true);
     assertThat(TimelineTable.findEnded(new MessageId(400, 0), store).map(EndedRow::isBare))
         .contains(false);
     nowMillis += HOUR + 1;
     trim(retention);
-    assertThat(rows(ShardKeys.ENDED)).isEqualTo(kept);
-    assertThat(rows(ShardKeys.BARE)).isZero();
+    assertThat(rows(ShardKeys.ENDED_MESSAGE)).isEqualTo(kept);
+    assertThat(rows(ShardKeys.ENDED_EXPIRY)).isZero();
   }
 
   @Test
@@ -326,9 +326,9 @@ class HistoryRetentionTest {
     HistoryRetention retention = retention(Long.MAX_VALUE);
     assertThat(trim(retention)).isBetween(2, 10);
     assertThat(
-            rows(ShardKeys.EXPIRY)
-                + rows(ShardKeys.ENDED)
-                + rows(ShardKeys.FEED)
+            rows(ShardKeys.TIMELINE_EXPIRY)
+                + rows(ShardKeys.ENDED_MESSAGE)
+                + rows(ShardKeys.EVENT_STREAM)
                 + rows(ShardKeys.EVENT))
         .isZero();
     assertThat(stateMachine.historyBytes()).isZero();
@@ -399,7 +399,7 @@ class HistoryRetentionTest {
       retention.keysDone();
     }
     assertThat(from).isPositive();
-    assertThat(rows(ShardKeys.KEY) + rows(ShardKeys.KEY_AGE)).isZero();
+    assertThat(rows(ShardKeys.IDEMPOTENCY_KEY) + rows(ShardKeys.IDEMPOTENCY_EXPIRY)).isZero();
   }
 
   @Test
@@ -411,6 +411,6 @@ class HistoryRetentionTest {
     end(2, 1);
     nowMillis += KEEP.toMillis() + 1;
     assertThat(trim(retention(Long.MAX_VALUE))).isEqualTo(1);
-    assertThat(rows(ShardKeys.EXPIRY)).isZero();
+    assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isZero();
   }
 }

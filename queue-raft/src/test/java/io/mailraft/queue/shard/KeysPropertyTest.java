@@ -85,7 +85,8 @@ class KeysPropertyTest {
 
   private static boolean visible(StoreMessage message, ReadView view) {
     byte[] id = ShardKeys.message(MessageId.of(message.getId()));
-    return view.get(ShardKeys.MESSAGE, id).isPresent() || view.get(ShardKeys.ENDED, id).isPresent();
+    return view.get(ShardKeys.MESSAGE, id).isPresent()
+        || view.get(ShardKeys.ENDED_MESSAGE, id).isPresent();
   }
 
   private void check(
@@ -188,13 +189,13 @@ class KeysPropertyTest {
 
   @Test
   void a_key_that_is_not_written_with_its_message_is_caught() {
-    assertThatThrownBy(() -> run(1, batch -> new Losing(batch, ShardKeys.KEY)))
+    assertThatThrownBy(() -> run(1, batch -> new Losing(batch, ShardKeys.IDEMPOTENCY_KEY)))
         .isInstanceOf(AssertionError.class);
   }
 
   @Test
   void a_key_that_would_never_be_forgotten_is_caught() {
-    assertThatThrownBy(() -> run(1, batch -> new Losing(batch, ShardKeys.KEY_AGE)))
+    assertThatThrownBy(() -> run(1, batch -> new Losing(batch, ShardKeys.IDEMPOTENCY_EXPIRY)))
         .isInstanceOf(AssertionError.class);
   }
 

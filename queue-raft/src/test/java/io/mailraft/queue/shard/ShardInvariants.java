@@ -136,7 +136,7 @@ final class ShardInvariants {
     open.forEach(
         (id, count) -> {
           boolean message = view.get(ShardKeys.MESSAGE, ShardKeys.message(id)).isPresent();
-          boolean ended = view.get(ShardKeys.ENDED, ShardKeys.message(id)).isPresent();
+          boolean ended = view.get(ShardKeys.ENDED_MESSAGE, ShardKeys.message(id)).isPresent();
           assertThat(message).as("I2: %s has %d open items", id, count).isEqualTo(count > 0);
           assertThat(ended).as("I2: %s has %d open items", id, count).isEqualTo(count == 0);
         });
@@ -177,13 +177,13 @@ final class ShardInvariants {
   private static void everyKeyHasAnAgeAndEveryAgeAKey(ReadView view) {
     Set<String> keys = new HashSet<>();
     view.scan(
-        ShardKeys.KEY,
+        ShardKeys.IDEMPOTENCY_KEY,
         ShardKeys.FIRST,
         END,
         (key, value) -> keys.add(HexFormat.of().formatHex(key)));
     Set<String> aged = new HashSet<>();
     view.scan(
-        ShardKeys.KEY_AGE,
+        ShardKeys.IDEMPOTENCY_EXPIRY,
         ShardKeys.FIRST,
         END,
         (key, value) -> {

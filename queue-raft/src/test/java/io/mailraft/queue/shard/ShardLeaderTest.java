@@ -247,12 +247,12 @@ class ShardLeaderTest {
                   .build())
           .join();
     }
-    assertThat(group.rows(ShardKeys.ENDED)).isEqualTo(messages);
+    assertThat(group.rows(ShardKeys.ENDED_MESSAGE)).isEqualTo(messages);
     leader.start();
     await(
         () ->
-            group.rows(ShardKeys.ENDED)
-                    + group.rows(ShardKeys.EXPIRY)
+            group.rows(ShardKeys.ENDED_MESSAGE)
+                    + group.rows(ShardKeys.TIMELINE_EXPIRY)
                     + group.rows(ShardKeys.DELIVERY)
                 == 0);
   }
@@ -271,10 +271,12 @@ class ShardLeaderTest {
                                 .setFingerprint(ByteString.copyFrom(new byte[32]))))
                 .build())
         .join();
-    assertThat(group.rows(ShardKeys.KEY)).isOne();
+    assertThat(group.rows(ShardKeys.IDEMPOTENCY_KEY)).isOne();
     assertThat(HistoryRetention.KEYS_REMEMBERED).isEqualTo(Duration.ofHours(24));
     leader.start();
-    await(() -> group.rows(ShardKeys.KEY) + group.rows(ShardKeys.KEY_AGE) == 0);
+    await(
+        () ->
+            group.rows(ShardKeys.IDEMPOTENCY_KEY) + group.rows(ShardKeys.IDEMPOTENCY_EXPIRY) == 0);
   }
 
   @Test

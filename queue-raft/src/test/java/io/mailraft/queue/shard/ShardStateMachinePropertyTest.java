@@ -346,7 +346,7 @@ class ShardStateMachinePropertyTest {
 
   @Test
   void i2_a_lost_end_is_caught() {
-    assertCaught(Optional.of(ShardKeys.ENDED), Optional.empty());
+    assertCaught(Optional.of(ShardKeys.ENDED_MESSAGE), Optional.empty());
   }
 
   @Test
@@ -361,12 +361,12 @@ class ShardStateMachinePropertyTest {
 
   @Test
   void a_stream_that_misses_an_entry_is_caught() {
-    assertCaught(Optional.of(ShardKeys.FEED), Optional.empty());
+    assertCaught(Optional.of(ShardKeys.EVENT_STREAM), Optional.empty());
   }
 
   @Test
   void a_message_that_search_does_not_find_is_caught() {
-    assertCaught(Optional.of(ShardKeys.FIND), Optional.empty());
+    assertCaught(Optional.of(ShardKeys.SEARCH_INDEX), Optional.empty());
   }
 
   @Test

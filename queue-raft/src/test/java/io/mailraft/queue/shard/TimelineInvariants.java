@@ -61,17 +61,17 @@ final class TimelineInvariants {
           return true;
         });
     view.scan(
-        ShardKeys.ENDED,
+        ShardKeys.ENDED_MESSAGE,
         ShardKeys.FIRST,
         END,
         (key, value) -> {
           MessageId id = ShardKeys.lastMessage(key);
           StoredMessage ended = EndedRow.parse(id, value);
           byte[] byEnd = ShardKeys.timed(ended.getEndedMillis(), id);
-          assertThat(view.get(ShardKeys.EXPIRY, byEnd).isPresent())
+          assertThat(view.get(ShardKeys.TIMELINE_EXPIRY, byEnd).isPresent())
               .as("%s has a timeline", id)
               .isEqualTo(!EndedRow.isBare(ended));
-          assertThat(view.get(ShardKeys.BARE, byEnd).isPresent())
+          assertThat(view.get(ShardKeys.ENDED_EXPIRY, byEnd).isPresent())
               .as("%s has none", id)
               .isEqualTo(EndedRow.isBare(ended));
           if (!EndedRow.isBare(ended)) {
@@ -193,7 +193,7 @@ final class TimelineInvariants {
         });
     TreeSet<String> found = new TreeSet<>();
     view.scan(
-        ShardKeys.FIND,
+        ShardKeys.SEARCH_INDEX,
         ShardKeys.FIRST,
         END,
         (key, value) -> found.add(HexFormat.of().formatHex(key)));
@@ -204,7 +204,7 @@ final class TimelineInvariants {
       ReadView view, Map<MessageId, StoredMessage> now) {
     Map<MessageId, TreeSet<String>> named = new TreeMap<>();
     view.scan(
-        ShardKeys.FEED,
+        ShardKeys.EVENT_STREAM,
         ShardKeys.FIRST,
         END,
         (key, value) -> {
@@ -247,7 +247,12 @@ final class TimelineInvariants {
 
   private static void bytesAreExact(ReadView view) {
     long[] bytes = {0};
-    for (var table : List.of(ShardKeys.EVENT, ShardKeys.FEED, ShardKeys.FIND, ShardKeys.EXPIRY)) {
+    for (var table :
+        List.of(
+            ShardKeys.EVENT,
+            ShardKeys.EVENT_STREAM,
+            ShardKeys.SEARCH_INDEX,
+            ShardKeys.TIMELINE_EXPIRY)) {
       view.scan(
           table,
           ShardKeys.FIRST,
@@ -258,7 +263,7 @@ final class TimelineInvariants {
           });
     }
     view.scan(
-        ShardKeys.ENDED,
+        ShardKeys.ENDED_MESSAGE,
         ShardKeys.FIRST,
         END,
         (key, value) -> {

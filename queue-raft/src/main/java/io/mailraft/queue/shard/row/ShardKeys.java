@@ -15,41 +15,55 @@ import java.util.List;
  * by number.
  *
  * <pre>
- * message   id                          StoredMessage      open messages
- * body      id, chunk number            ContentRow         content, until the message ends
- * upload    id                          StoredUpload       chunks that are not visible yet
- * open      id                          int                number of open deliveries, if a message
- *                                                          has several
- * delivery  id, seq                     StoredDelivery     open deliveries, and ended ones with a
- *                                                          timeline
- * ready     zone 0 domain 0 id, seq     since              queued deliveries, oldest message first
- * claim     id, seq                     StoredClaim        claimed deliveries
- * due       millis, id, seq             zone 0 domain,     deferred deliveries by the time of their
- *                                       0, since           next attempt
- * ended     id                          StoredMessage      ended messages; only the time of the end
- *                                                          after their timeline was removed
- * expiry    millis, id                  recipients (int)   ended messages with a timeline, by the
- *                                                          time of their end
- * bare      millis, id                  -                  ended messages without a timeline, by
- *                                                          the time of their end
- * event     id, log index, ordinal      StoredEvent        timelines
- * feed      log index                   EventRow           event stream: the events of an entry
- * find      SearchRow                   -                  messages by sender, recipient, tag and
- *                                                          subject
- * shard-state  name                     see its keys       single rows about the whole shard
- * notification  millis, id, kind, seq   StoredNotification open notifications, by the time at
- *                                                          which they are written
- * message-notifications  id             StoredNotifications  open notifications of a message
- * delay-check  millis, id               -                  later checks of messages for delays
- * deadline  millis, id                  -                  messages with a time at which their open
- *                                                          deliveries expire
- * claim-operation  id, seq              DeliveryOperation    operations that apply when a claim ends
- * poison    id, seq                     -                  deliveries that are held as poison
- * counter   zone 0 domain               StoredCounter      open deliveries by state
- * fence     node number                 StoredFence        lease epochs
- * key       hash                        stem, fingerprint  idempotency keys
- * key-age   millis, hash                -                  idempotency keys by the time of their
- *                                                          message
+ * table                  key                      value               content
+ * message                id                       StoredMessage       open messages
+ * body                   id, chunk number         ContentRow          content, until the message
+ *                                                                     ends
+ * upload                 id                       StoredUpload        chunks that are not visible
+ *                                                                     yet
+ * open-count             id                       int                 number of open deliveries,
+ *                                                                     if a message has several
+ * delivery               id, seq                  StoredDelivery      open deliveries, and ended
+ *                                                                     ones with a timeline
+ * ready                  zone 0 domain 0 id, seq  since               queued deliveries, oldest
+ *                                                                     message first
+ * claim                  id, seq                  StoredClaim         claimed deliveries
+ * due                    millis, id, seq          zone 0 domain, 0,   deferred deliveries by the
+ *                                                 since               time of their next attempt
+ * ended-message          id                       StoredMessage       ended messages; only the
+ *                                                                     time of the end after their
+ *                                                                     timeline was removed
+ * timeline-expiry        millis, id               recipients (int)    ended messages with a
+ *                                                                     timeline, by the time of
+ *                                                                     their end
+ * ended-expiry           millis, id               -                   ended messages without a
+ *                                                                     timeline, by the time of
+ *                                                                     their end
+ * event                  id, log index, ordinal   StoredEvent         timelines
+ * event-stream           log index                EventRow            the events of a log entry
+ * search-index           SearchRow                -                   messages by sender,
+ *                                                                     recipient, tag and subject
+ * shard-state            name                     see its keys        single rows about the whole
+ *                                                                     shard
+ * notification           millis, id, kind, seq    StoredNotification  open notifications, by the
+ *                                                                     time at which they are
+ *                                                                     written
+ * message-notifications  id                       StoredNotifications open notifications of a
+ *                                                                     message
+ * delay-check            millis, id               -                   later checks of messages for
+ *                                                                     delays
+ * deadline               millis, id               -                   messages with a time at
+ *                                                                     which their open deliveries
+ *                                                                     expire
+ * claim-operation        id, seq                  DeliveryOperation   operations that apply when a
+ *                                                                     claim ends
+ * poison                 id, seq                  -                   deliveries that are held as
+ *                                                                     poison
+ * counter                zone 0 domain            StoredCounter       open deliveries by state
+ * fence                  node number              StoredFence         lease epochs
+ * idempotency-key        hash                     stem, fingerprint   idempotency keys
+ * idempotency-expiry     millis, hash             -                   idempotency keys by the time
+ *                                                                     of their message
  * </pre>
  *
  * <p>{@code since} is the time since which a delivery waits for an attempt. It is only set if the
@@ -59,17 +73,17 @@ public final class ShardKeys {
   public static final Table MESSAGE = new Table("message", Removal.ONCE, false);
   public static final Table BODY = new Table("body", Removal.ONCE, true);
   public static final Table UPLOAD = new Table("upload", Removal.ANY, false);
-  public static final Table OPEN = new Table("open", Removal.ANY, false);
+  public static final Table OPEN_COUNT = new Table("open-count", Removal.ANY, false);
   public static final Table DELIVERY = new Table("delivery", Removal.ANY, false);
   public static final Table READY = Table.queue("ready");
   public static final Table CLAIM = Table.queue("claim");
   public static final Table DUE = Table.queue("due");
-  public static final Table ENDED = new Table("ended", Removal.ONCE, false);
-  public static final Table EXPIRY = Table.queue("expiry");
-  public static final Table BARE = Table.queue("bare");
+  public static final Table ENDED_MESSAGE = new Table("ended-message", Removal.ONCE, false);
+  public static final Table TIMELINE_EXPIRY = Table.queue("timeline-expiry");
+  public static final Table ENDED_EXPIRY = Table.queue("ended-expiry");
   public static final Table EVENT = new Table("event", Removal.ONCE, false);
-  public static final Table FEED = Table.queue("feed");
-  public static final Table FIND = new Table("find", Removal.ONCE, false);
+  public static final Table EVENT_STREAM = Table.queue("event-stream");
+  public static final Table SEARCH_INDEX = new Table("search-index", Removal.ONCE, false);
   public static final Table SHARD_STATE = new Table("shard-state", Removal.ANY, false);
   public static final Table NOTIFICATION = new Table("notification", Removal.ANY, false);
   public static final Table MESSAGE_NOTIFICATIONS =
@@ -80,25 +94,25 @@ public final class ShardKeys {
   public static final Table POISON = new Table("poison", Removal.ANY, false);
   public static final Table COUNTER = new Table("counter", Removal.ANY, false);
   public static final Table FENCE = new Table("fence", Removal.ANY, false);
-  public static final Table KEY = new Table("key", Removal.ONCE, false);
-  public static final Table KEY_AGE = Table.queue("key-age");
+  public static final Table IDEMPOTENCY_KEY = new Table("idempotency-key", Removal.ONCE, false);
+  public static final Table IDEMPOTENCY_EXPIRY = Table.queue("idempotency-expiry");
 
   public static final List<Table> ALL =
       List.of(
           MESSAGE,
           BODY,
           UPLOAD,
-          OPEN,
+          OPEN_COUNT,
           DELIVERY,
           READY,
           CLAIM,
           DUE,
-          ENDED,
-          EXPIRY,
-          BARE,
+          ENDED_MESSAGE,
+          TIMELINE_EXPIRY,
+          ENDED_EXPIRY,
           EVENT,
-          FEED,
-          FIND,
+          EVENT_STREAM,
+          SEARCH_INDEX,
           SHARD_STATE,
           NOTIFICATION,
           MESSAGE_NOTIFICATIONS,
@@ -108,8 +122,8 @@ public final class ShardKeys {
           POISON,
           COUNTER,
           FENCE,
-          KEY,
-          KEY_AGE);
+          IDEMPOTENCY_KEY,
+          IDEMPOTENCY_EXPIRY);
 
   public static final byte[] NONE = new byte[0];
   public static final byte[] FIRST = new byte[0];
@@ -294,7 +308,7 @@ public final class ShardKeys {
     return key.array();
   }
 
-  /** Returns the hash at the end of a key of {@link #KEY_AGE}. */
+  /** Returns the hash at the end of a key of {@link #IDEMPOTENCY_EXPIRY}. */
   public static byte[] lastKey(byte[] age) {
     return Arrays.copyOfRange(age, 8, age.length);
   }
