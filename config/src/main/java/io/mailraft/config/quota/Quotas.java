@@ -39,11 +39,6 @@ public final class Quotas {
     return AsciiCase.lower(name.strip());
   }
 
-  /** Returns the entries of accounts by key, in the order of the document. */
-  public Map<String, Quota> accounts() {
-    return accounts;
-  }
-
   /** Returns the entries of sender domains by key, in the order of the document. */
   public Map<String, Quota> senderDomains() {
     return senderDomains;

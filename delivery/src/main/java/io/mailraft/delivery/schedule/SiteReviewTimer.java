@@ -85,11 +85,6 @@ final class SiteReviewTimer {
     return sites;
   }
 
-  /** Returns the number of scheduled reviews, including outdated ones. */
-  int size() {
-    return items.size();
-  }
-
   /** Cancels all reviews. */
   void close() {
     closed = true;

@@ -60,16 +60,6 @@ final class EventBatchReader implements AutoCloseable {
     this.stream = history.follow(position);
   }
 
-  /** Returns the cursor after the last event that was read, matching or not. */
-  EventCursor position() {
-    return position;
-  }
-
-  /** Returns the time of the last event that was read; 0 if unknown. */
-  long positionMillis() {
-    return positionMillis;
-  }
-
   /**
    * Returns the next batch; an empty one if no event matched before the timeout.
    *

@@ -27,11 +27,6 @@ public final class SpooledView {
     this.tailBytes = tailBytes;
   }
 
-  /** Returns the size in bytes. */
-  public long size() {
-    return head.byteSize() + tailBytes;
-  }
-
   /** Returns a new stream of the whole content. */
   public InputStream open() {
     InputStream rest = new ByteArrayInputStream(tail, 0, tailBytes);

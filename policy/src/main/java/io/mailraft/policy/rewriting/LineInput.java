@@ -54,11 +54,6 @@ final class LineInput {
     }
   }
 
-  /** Returns whether the current text is the beginning of a line. */
-  boolean isLineStart() {
-    return lineStart;
-  }
-
   /** Returns whether the current line is empty. */
   boolean isEmptyLine() {
     return lineStart && text().isEmpty();
@@ -72,10 +67,6 @@ final class LineInput {
   /** Returns whether the current line begins with two hyphens, as each delimiter does. */
   boolean maybeDelimiter() {
     return lineStart && end - start > 2 && buffer[start] == '-' && buffer[start + 1] == '-';
-  }
-
-  int length() {
-    return end - start;
   }
 
   /** Writes the current line with its end. */

@@ -81,11 +81,6 @@ public final class OutcomeReporter implements AutoCloseable {
     queue.add(new Waiting(ticket, left.getNode(), left.getEpoch(), left.getOutcomesList()));
   }
 
-  /** Returns the number of queued outcomes. */
-  int waiting() {
-    return queue.size();
-  }
-
   private void run() {
     List<Waiting> batch = new ArrayList<>();
     try {

@@ -114,11 +114,6 @@ public final class ClusterMembers {
         });
   }
 
-  /** Returns the wanted replicas of each shard. */
-  public int replicas() {
-    return current.list().placement().replicas();
-  }
-
   /** Returns the nodes that have a complete replica of a group, sorted. */
   public List<String> replicas(String group) {
     MemberList list = current.list();

@@ -1,7 +1,6 @@
 package io.mailraft.queue.shard;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.api.stored.StoredDelivery;
@@ -285,11 +284,6 @@ public final class ShardReader {
   /** Returns whether a delivery waits for its first attempt, unless a node has claimed it. */
   public static boolean isReschedulable(StoredDelivery row) {
     return DeliveryTable.isReschedulable(row);
-  }
-
-  /** Returns whether a delivery was cancelled. */
-  public static boolean isCancelled(StoredDelivery row) {
-    return row.getState() == DeliveryState.END_CANCELLED;
   }
 
   private static byte[] zonePrefix(String zone, byte last) {

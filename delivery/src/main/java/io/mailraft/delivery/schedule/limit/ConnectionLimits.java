@@ -1,6 +1,5 @@
 package io.mailraft.delivery.schedule.limit;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -198,12 +197,6 @@ public final class ConnectionLimits {
     return false;
   }
 
-  /** Returns the number of connections under a limit. */
-  synchronized int open(String counter) {
-    Counted counted = counters.get(counter);
-    return counted == null ? 0 : counted.open;
-  }
-
   /** Returns the number of connections by limit, without unused limits. */
   public synchronized Map<String, Integer> open() {
     Map<String, Integer> open = new HashMap<>();
@@ -214,10 +207,5 @@ public final class ConnectionLimits {
           }
         });
     return open;
-  }
-
-  /** Returns the names of all limits in memory, for tests. */
-  synchronized List<String> known() {
-    return new ArrayList<>(counters.keySet());
   }
 }

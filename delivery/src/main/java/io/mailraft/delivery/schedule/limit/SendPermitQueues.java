@@ -50,9 +50,4 @@ public final class SendPermitQueues {
   public boolean spent(String warmUpCounter) {
     return permits.spent(warmUpCounter);
   }
-
-  /** Returns the number of queues, for tests. */
-  synchronized int size() {
-    return queues.size();
-  }
 }

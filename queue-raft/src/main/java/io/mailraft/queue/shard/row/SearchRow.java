@@ -54,11 +54,6 @@ public final class SearchRow {
     return keys;
   }
 
-  /** Returns the prefix of all keys of a value. */
-  static byte[] first(Kind kind, String value) {
-    return ByteBuffer.allocate(HEAD_BYTES).put(kind.letter).putLong(hash(value)).array();
-  }
-
   /** Returns the key of a message. Keys of a value are sorted by message id. */
   public static byte[] key(Kind kind, String value, MessageId id, int seq) {
     return key(kind, hash(value), id, seq);
