@@ -3,12 +3,10 @@
  *
  * <h2>Purpose</h2>
  *
- * The API reports the state of the cluster ({@code Status}), compares the replicas ({@code
- * VerifyState}), shows which zone a message would use ({@code Route}), explains what deliveries
- * wait for ({@code Why}) and shows the use of quotas ({@code Quota}). It reads and replaces the
- * cluster document ({@code ApplyDocument}, {@code GetDocument}, {@code DocumentHistory}), and
- * changes the deliveries of messages and zones ({@code ChangeMessage}, {@code Suspend}, {@code
- * Resume}).
+ * Each gRPC service has a class in this package, like {@code ClusterService} or {@code
+ * QueueAdminService}; the service {@code Traffic} is in {@code traffic}. The packages {@code
+ * diagnose} and {@code document} implement the larger calls. {@code http} serves all calls as JSON,
+ * and {@code console} the web console.
  *
  * <p>{@link io.mailraft.admin.AdminModule} creates and starts the parts of this module.
  *

@@ -6,7 +6,7 @@
  * The files of the package {@code mailraft.admin.v1} are the public admin API. {@code link.proto}
  * holds the calls between nodes, {@code log.proto} the records of the Raft logs, {@code
  * stored.proto} the values in the databases. The Java classes in the packages below this one are
- * generated.
+ * generated, except those of {@code client} and {@code suppression}.
  *
  * <h2>Invariants</h2>
  *

@@ -17,8 +17,8 @@
  *   <li>{@code route}: where a message goes, and from which address.
  *   <li>{@code dns}: lookups, and whether DNSSEC has authenticated them.
  *   <li>{@code tls}: which TLS a host needs, and checks of certificates.
- *   <li>{@code content}: the last changes of a message: conversions by {@code mime}, signatures by
- *       {@code dkim}.
+ *   <li>{@code content}: the last changes of a message: conversions by {@code mail.mime},
+ *       signatures by {@code dkim}.
  *   <li>{@code smtp}: one connection to one host. It knows no zones.
  *   <li>{@code schedule}: which claims use which connection, and when.
  * </ul>

@@ -7,8 +7,8 @@
  * passes claimed deliveries to the delivery engine, and reports their outcomes. The leaders of the
  * Raft groups can be on any node. {@link io.mailraft.queue.operation.ClusterDocuments} reads and
  * replaces the cluster document, {@link io.mailraft.queue.query.QueueBrowser} lists the content of
- * the queue, and {@link io.mailraft.queue.operation.MessageOperations} holds, resumes, cancels and
- * immediately retries deliveries.
+ * the queue, and {@link io.mailraft.queue.operation.MessageOperations} applies an {@link
+ * io.mailraft.queue.model.Operation} to the deliveries of one message.
  *
  * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or have a slow disk,
  * and balances the shards. {@link io.mailraft.queue.operation.Drains} drains nodes.
@@ -16,6 +16,13 @@
  * <p>Subpackages:
  *
  * <ul>
+ *   <li>{@code submit}, {@code claim}, {@code query} and {@code operation}: the queue as listeners,
+ *       delivering nodes, readers and operators use it
+ *   <li>{@code model}: identifiers, settings and results
+ *   <li>{@code replica}: the replicas of this node, and calls to the leaders of their groups
+ *   <li>{@code selection}: views of the queue, and operations on many deliveries
+ *   <li>{@code recovery}: backups, and repairs of a stopped node
+ *   <li>{@code traffic}: counts of the results of deliveries
  *   <li>{@code shard} and {@code control}: the two state machines and the tasks of their leaders
  *   <li>{@code raft}: Raft groups on Apache Ratis
  *   <li>{@code store}: tables in RocksDB

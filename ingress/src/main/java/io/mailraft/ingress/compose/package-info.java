@@ -1,14 +1,12 @@
 /**
- * Composition of messages from fields in Nodemailer's format, and parsing of header sections.
+ * Composition of messages from fields in Nodemailer's format.
  *
  * <h2>Purpose</h2>
  *
  * {@link io.mailraft.ingress.compose.MessageDraftReader} reads the JSON of a message. {@link
  * io.mailraft.ingress.compose.MessageDraft} holds the result, determines the envelope and writes
  * the message: {@code HeaderWriter} writes the header fields, {@code MessageComposer} the MIME
- * parts with Angus Mail. {@code HeaderFields} and {@code AddressList} parse header fields of
- * existing messages. {@code HeaderSectionFilter} processes the header section of each incoming
- * message.
+ * parts with Angus Mail.
  *
  * <h2>Invariants</h2>
  *

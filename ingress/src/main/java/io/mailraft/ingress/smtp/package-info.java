@@ -12,8 +12,9 @@
  * io.mailraft.ingress.submission.IncomingMessage}.
  *
  * <p>Supported extensions are PIPELINING (RFC 2920), SIZE (1870), 8BITMIME (6152), SMTPUTF8 (6531),
- * ENHANCEDSTATUSCODES (2034) and CHUNKING (3030). With a certificate, STARTTLS (3207) or implicit
- * TLS (8314) is available. If accounts are configured, AUTH PLAIN and LOGIN (4954) are available.
+ * ENHANCEDSTATUSCODES (2034), DSN (3461) and CHUNKING (3030). With a certificate, STARTTLS (3207)
+ * or implicit TLS (8314) is available. If accounts are configured, AUTH PLAIN and LOGIN (4954) are
+ * available.
  *
  * <h2>Invariants</h2>
  *
@@ -44,7 +45,7 @@
  * <h2>Security</h2>
  *
  * The allow list restricts connections, and the setting {@code auth} restricts submission to
- * authenticated clients ({@link io.mailraft.node.auth}). AUTH requires TLS, unless the listener
+ * authenticated clients ({@link io.mailraft.security.auth}). AUTH requires TLS, unless the listener
  * allows plaintext. The address of a client is that of its connection, unless the connection comes
  * from a configured proxy that names another one. After STARTTLS, all earlier input is discarded,
  * including pipelined commands. X-Sending-Zone selects a zone only if the listener or the account
@@ -56,7 +57,7 @@
  * <h2>Known limits</h2>
  *
  * A session without a message ends after twelve command timeouts, at its next command. BINARYMIME
- * and DSN are not supported. The client's name is not looked up in DNS.
+ * is not supported. The client's name is not looked up in DNS.
  */
 @NullMarked
 package io.mailraft.ingress.smtp;

@@ -10,8 +10,7 @@
  * ({@link io.mailraft.ingress.submission.ClientEnvelope}) and options such as tags ({@link
  * io.mailraft.ingress.submission.SubmissionOptions}).
  *
- * <p>{@code HeapBudget} limits the memory of all messages that are being received, and {@code
- * Spool} stores large HTTP requests on disk.
+ * <p>{@link io.mailraft.ingress.submission.MessageLog} writes the log lines about messages.
  *
  * <h2>Invariants</h2>
  *

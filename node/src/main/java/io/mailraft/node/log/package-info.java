@@ -1,11 +1,12 @@
 /**
- * Logging of a node: formats, and the message log with one line for each event of a message.
+ * Logging of a node: formats, and the output of the message log.
  *
  * <h2>Purpose</h2>
  *
- * {@code LoggingSetup} applies the settings once, at the start of the process. {@code MessageLog}
- * writes a line for each accepted message and each attempt, with the message id, as keys and
- * values. {@code TextEncoder} and {@code JsonEncoder} are the two formats.
+ * {@code LoggingSetup} applies the settings once, at the start of the process. The message log has
+ * a line for each accepted message and each attempt, with the message id, as keys and values;
+ * {@link io.mailraft.ingress.submission.MessageLog} creates these lines. {@code TextEncoder} and
+ * {@code JsonEncoder} are the two formats.
  *
  * <h2>Invariants</h2>
  *
