@@ -30,6 +30,10 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-plugin-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-mail</artifactId>
     </dependency>
     <dependency>
