@@ -21,6 +21,7 @@
  *       signatures by {@code dkim}.
  *   <li>{@code smtp}: one connection to one host. It knows no zones.
  *   <li>{@code schedule}: which claims use which connection, and when.
+ *   <li>{@code status}: what the engine reports about its work.
  * </ul>
  *
  * <h2>Invariants</h2>

@@ -2,7 +2,7 @@ package io.mailraft.node;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.delivery.SiteStatus;
+import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.ingress.smtp.SmtpEvents;
 import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.node.metrics.AcceptMetrics;

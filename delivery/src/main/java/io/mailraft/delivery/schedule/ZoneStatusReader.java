@@ -1,11 +1,6 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.value.Rate;
-import io.mailraft.delivery.ClaimProgress;
-import io.mailraft.delivery.ConnectionUsage;
-import io.mailraft.delivery.DomainStatus;
-import io.mailraft.delivery.SiteReport;
-import io.mailraft.delivery.SiteStatus;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
@@ -14,6 +9,11 @@ import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.AttemptTimer;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.SmtpTransaction;
+import io.mailraft.delivery.status.ClaimProgress;
+import io.mailraft.delivery.status.ConnectionUsage;
+import io.mailraft.delivery.status.DomainStatus;
+import io.mailraft.delivery.status.SiteReport;
+import io.mailraft.delivery.status.SiteStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

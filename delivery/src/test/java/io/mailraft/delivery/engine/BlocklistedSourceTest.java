@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
-import io.mailraft.delivery.SiteStatus;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.delivery.Outcome;
-import io.mailraft.delivery.SiteStatus;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.reply.ShippedRules;
+import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;

@@ -3,9 +3,9 @@ package io.mailraft.delivery.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.ClaimProgress;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;

@@ -1,6 +1,6 @@
 package io.mailraft.node.metrics;
 
-import io.mailraft.delivery.SiteStatus;
+import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.micrometer.core.instrument.Gauge;

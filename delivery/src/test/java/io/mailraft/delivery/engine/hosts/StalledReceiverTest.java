@@ -3,9 +3,9 @@ package io.mailraft.delivery.engine.hosts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.ClaimProgress;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.status.ClaimProgress;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

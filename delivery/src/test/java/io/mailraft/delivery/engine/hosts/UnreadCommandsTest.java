@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.ClaimProgress;
-import io.mailraft.delivery.ClaimProgress.Step;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.status.ClaimProgress;
+import io.mailraft.delivery.status.ClaimProgress.Step;
 import io.mailraft.testkit.cluster.Await;
 import java.io.OutputStream;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.mailraft.delivery;
+package io.mailraft.delivery.status;
 
 import java.time.Instant;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.mailraft.delivery;
+package io.mailraft.delivery.status;
 
 /**
  * Number of connections of one zone to one site from one source.
