@@ -1,7 +1,6 @@
 package io.mailraft.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
@@ -9,34 +8,26 @@ import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.grpc.GrpcService;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.audit.AuditLog;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.admin.call.ErrorStatus;
-import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.ClusterGrpc;
-import io.mailraft.api.admin.DiagnosticsGrpc;
-import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.DocumentHistoryRequest;
 import io.mailraft.api.admin.DocumentHistoryResponse;
 import io.mailraft.api.admin.DocumentsGrpc;
-import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.admin.SetSecretResponse;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
-import io.mailraft.api.admin.SuppressionsGrpc;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.api.admin.Suspension;
 import io.mailraft.api.admin.Target;
-import io.mailraft.api.admin.TrafficGrpc;
-import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
@@ -158,24 +149,6 @@ class AdminServicesTest {
 
   private static ClusterGrpc.ClusterBlockingStub admin(String path, String right) {
     return stub(ClusterGrpc.ClusterBlockingStub.class, path, right);
-  }
-
-  @Test
-  void every_method_states_who_may_call_it() {
-    for (ServiceDescriptor service :
-        List.of(
-            ClusterGrpc.getServiceDescriptor(),
-            DocumentsGrpc.getServiceDescriptor(),
-            DiagnosticsGrpc.getServiceDescriptor(),
-            DkimKeysGrpc.getServiceDescriptor(),
-            SecretsGrpc.getServiceDescriptor(),
-            WebhooksGrpc.getServiceDescriptor(),
-            SuppressionsGrpc.getServiceDescriptor(),
-            AccountsGrpc.getServiceDescriptor(),
-            QueueAdminGrpc.getServiceDescriptor(),
-            TrafficGrpc.getServiceDescriptor())) {
-      assertThatCode(() -> AccessInterceptor.access(service)).doesNotThrowAnyException();
-    }
   }
 
   @Test

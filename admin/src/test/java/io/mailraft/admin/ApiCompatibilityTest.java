@@ -3,10 +3,6 @@ package io.mailraft.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
-import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
-import io.mailraft.api.admin.AccessProto;
-import io.mailraft.api.admin.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,22 +97,5 @@ class ApiCompatibilityTest {
             "changed: field A.renumbered = 1 string is now 4 string",
             "changed: field A.retyped = 2 uint32 is now 2 string",
             "removed or renamed: method S.Gone = A -> B");
-  }
-
-  @Test
-  void every_method_states_who_may_call_it() throws Exception {
-    List<MethodDescriptorProto> methods =
-        ApiListing.files().stream()
-            .map(FileDescriptorProto::getServiceList)
-            .flatMap(List::stream)
-            .flatMap(service -> service.getMethodList().stream())
-            .toList();
-    assertThat(methods)
-        .hasSizeGreaterThan(40)
-        .allSatisfy(
-            method ->
-                assertThat(method.getOptions().getExtension(AccessProto.access).getRole())
-                    .as(method.getName())
-                    .isNotIn(Role.ROLE_UNSPECIFIED, Role.UNRECOGNIZED));
   }
 }

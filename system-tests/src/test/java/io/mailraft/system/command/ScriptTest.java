@@ -76,6 +76,7 @@ class ScriptTest {
     assertThat(result.out()).contains("  start ");
     for (Class<?> command : Main.class.getAnnotation(CommandLine.Command.class).subcommands()) {
       assertThat(result.out())
+          .as("add a line for %s to usage() in the script mailraft", command.getSimpleName())
           .contains("  " + command.getAnnotation(CommandLine.Command.class).name() + " ");
     }
   }
