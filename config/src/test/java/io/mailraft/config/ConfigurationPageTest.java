@@ -79,7 +79,10 @@ final class ConfigurationPageTest {
             // One row can stand for a list or section whose keys another page describes.
             .map(key -> rows.stream().filter(row -> isBelow(key, row)).findAny().orElse(key))
             .collect(Collectors.toCollection(TreeSet::new));
-    assertThat(Sets.difference(keys, rows)).as("keys without a row").isEmpty();
+    assertThat(Sets.difference(keys, rows))
+        .as(
+            "keys without a row; add it to configuration.md or cluster-document.md in docs/reference")
+        .isEmpty();
     assertThat(Sets.difference(rows, keys)).as("rows without a key").isEmpty();
   }
 

@@ -66,6 +66,7 @@ public record ZoneConfig(
 
   /** Returns this zone with a fixed next hop, and without a pool, TLS, login and receivers. */
   public ZoneConfig withNextHop(HostPort nextHop) {
+    // Uses the canonical constructor, so that the compiler asks for each new component.
     return new ZoneConfig(
         name,
         connections,
@@ -74,7 +75,8 @@ public record ZoneConfig(
         routing,
         ZonePool.NONE,
         throttle,
-        ReceiverTable.NONE);
+        ReceiverTable.NONE,
+        ZoneSecurity.DEFAULT);
   }
 
   /** Creates a zone without a pool and a rate. */
