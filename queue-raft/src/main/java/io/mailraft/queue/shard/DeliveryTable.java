@@ -432,7 +432,7 @@ final class DeliveryTable {
   }
 
   /**
-   * Queues a held delivery. One that has its own time of sending waits for this time. Returns false
+   * Queues a held delivery. One that is to be sent later waits for its time. Returns false
    * in any other state.
    */
   boolean release(DeliveryId delivery, String reason, long stampMillis, Batch batch) {
@@ -507,13 +507,15 @@ final class DeliveryTable {
     EventKind kind =
         operation == Operation.RETRY ? EventKind.EVENT_RETRIED : EventKind.EVENT_RELEASED;
     int events = addEvent(delivery, row.get(), kind, event, batch);
-    if (row.get().getState() == DeliveryState.HELD
-        && row.get().getSinceMillis() == NOT_YET
-        && row.get().getSendAtMillis() > stampMillis) {
+    long sendAtMillis =
+        row.get().getSinceMillis() == NOT_YET
+            ? sendAtMillis(row.get(), MessageTable.find(delivery.message(), batch).orElseThrow().getEnvelope())
+            : 0;
+    if (sendAtMillis > stampMillis) {
       StoredDelivery later =
           row.get().toBuilder()
               .setState(DeliveryState.DELIVERY_DEFERRED)
-              .setNextMillis(row.get().getSendAtMillis())
+              .setNextMillis(sendAtMillis)
               .clearHeldMillis()
               .clearHeldReason()
               .setEvents(events)
@@ -527,6 +529,11 @@ final class DeliveryTable {
     StoredDelivery started = withWaitStarted(delivery, row.get(), stampMillis);
     requeue(delivery, started.toBuilder().setEvents(events).build(), batch);
     return true;
+  }
+
+  /** Returns the time of the first attempt of a delivery, Unix milliseconds; 0 if it has none. */
+  static long sendAtMillis(StoredDelivery row, Envelope envelope) {
+    return row.getSendAtMillis() > 0 ? row.getSendAtMillis() : envelope.getSendAtMillis();
   }
 
   /**

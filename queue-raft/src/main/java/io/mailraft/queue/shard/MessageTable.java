@@ -146,7 +146,7 @@ final class MessageTable {
         .setDomain(recipient.getDomain())
         .setState(sendAtMillis == 0 ? DeliveryState.QUEUED : DeliveryState.DELIVERY_DEFERRED)
         .setNextMillis(sendAtMillis)
-        .setSendAtMillis(recipient.getSendAtMillis())
+        .setSendAtMillis(later > messageMillis ? later : 0)
         .setNotify(recipient.getNotify())
         .setOriginal(recipient.getOriginal())
         .build();

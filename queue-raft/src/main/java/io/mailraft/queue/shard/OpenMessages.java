@@ -97,8 +97,6 @@ public record OpenMessages(Shard shard, ReadView view) {
 
   private static Recipient recipient(int seq, Envelope envelope, StoredDelivery row) {
     boolean later = row.getSinceMillis() == DeliveryTable.NOT_YET;
-    long sendAtMillis =
-        row.getSendAtMillis() > 0 ? row.getSendAtMillis() : envelope.getSendAtMillis();
     return Recipient.newBuilder()
         .setSeq(seq)
         .setAddress(row.getAddress())
@@ -106,7 +104,7 @@ public record OpenMessages(Shard shard, ReadView view) {
         .setDomain(row.getDomain())
         .setNotify(row.getNotify())
         .setOriginal(row.getOriginal())
-        .setSendAtMillis(later ? sendAtMillis : 0)
+        .setSendAtMillis(later ? DeliveryTable.sendAtMillis(row, envelope) : 0)
         .setHeld(row.getState() == DeliveryState.HELD ? "held: " + row.getHeldReason() : "")
         .build();
   }

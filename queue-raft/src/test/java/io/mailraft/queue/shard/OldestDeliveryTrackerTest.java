@@ -17,6 +17,8 @@ import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.StoredClaim;
+import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.shard.row.AgeHistogram;
@@ -267,13 +269,20 @@ class OldestDeliveryTrackerTest {
     private final LocalGroup group = new LocalGroup(stateMachine);
 
     Later() {
+      this(0);
+    }
+
+    /**
+     * @param recipientMillis time of sending of the recipient; 0: that of the message
+     */
+    Later(long recipientMillis) {
       StoreMessage.Builder message =
           StoreMessage.newBuilder()
               .setId(REF.getId())
               .setBody(ByteString.copyFromUtf8("x"))
               .setEnvelope(Envelope.newBuilder().setSendAtMillis(START))
               .addRecipients(
-                  Recipient.newBuilder().setSeq(1).setAddress("a@d").setZone("z").setDomain("d"));
+                  Recipient.newBuilder().setSeq(1).setAddress("a@d").setZone("z").setDomain("d").setSendAtMillis(recipientMillis));
       apply(Record.newBuilder().setStoreMessage(message));
     }
 
@@ -362,14 +371,24 @@ class OldestDeliveryTrackerTest {
       assertThat(later.oldest()).hasValue(0L);
     }
     try (Later later = new Later()) {
-      later.operation(OperationKind.HOLD);
-      assertThat(later.oldest()).isEmpty();
-      later.operation(OperationKind.RELEASE);
-      assertThat(later.oldest()).hasValue(0L);
-    }
-    try (Later later = new Later()) {
       later.operation(OperationKind.CANCEL);
       assertThat(later.oldest()).isEmpty();
+    }
+  }
+
+  @Test
+  void released_mail_waits_for_the_later_one_of_the_times_of_message_and_recipient() {
+    for (long recipientMillis : new long[] {0, START - 60_000, START + 60_000}) {
+      try (Later later = new Later(recipientMillis)) {
+        later.operation(OperationKind.HOLD);
+        assertThat(later.oldest()).isEmpty();
+        later.operation(OperationKind.RELEASE);
+        StoredDelivery row =
+            DeliveryTable.find(ShardStateMachine.idOf(Later.REF), later.group.view()).orElseThrow();
+        assertThat(row.getState()).isEqualTo(DeliveryState.DELIVERY_DEFERRED);
+        assertThat(row.getNextMillis()).isEqualTo(Math.max(START, recipientMillis));
+        assertThat(later.oldest()).isEmpty();
+      }
     }
   }
 }

@@ -128,8 +128,6 @@ public final class ShardKeys {
   public static final byte[] NONE = new byte[0];
   public static final byte[] FIRST = new byte[0];
 
-  ;
-
   /** Key in {@link #SHARD_STATE}: totals of the message history, a {@code StoredHistory}. */
   public static final byte[] HISTORY_TOTALS = "history".getBytes(StandardCharsets.UTF_8);
 
