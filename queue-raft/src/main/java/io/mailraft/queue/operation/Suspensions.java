@@ -263,9 +263,10 @@ public final class Suspensions {
     List<EntryChange> changes = new ArrayList<>();
     List<SuspensionTarget> over = new ArrayList<>();
     for (Map.Entry<SuspensionTarget, Suspension> entry : targets.all().entrySet()) {
-      Optional<Step> step = next(entry, targets, now);
-      if (step.isPresent()) {
-        change(entry.getKey(), step.get(), now).ifPresent(changes::add);
+      Optional<EntryChange> change =
+          next(entry, targets, now).flatMap(step -> change(entry.getKey(), entry.getValue(), step, now));
+      if (change.isPresent()) {
+        changes.add(change.get());
         if (entry.getValue().isOver(now)) {
           LOG.info("suspension ended: its time is over target=\"{}\"", entry.getKey());
           if (entry.getValue().site().isEmpty()) {
@@ -284,12 +285,14 @@ public final class Suspensions {
     }
   }
 
-  private Optional<EntryChange> change(SuspensionTarget target, Step step, long nowMillis) {
+  /** Returns the change for a step; empty if the target has got another suspension meanwhile. */
+  private Optional<EntryChange> change(SuspensionTarget target, Suspension seen, Step step, long nowMillis) {
     return entries
         .get(SuspendedTargets.NAMESPACE, target.key())
+        .filter(row -> row.value().equals(seen))
         .map(
             row ->
-                ended(target, row.value(), nowMillis)
+                ended(target, seen, nowMillis)
                     .filter(_ -> step == Step.END)
                     .map(row::replacement)
                     .orElseGet(row::deletion));

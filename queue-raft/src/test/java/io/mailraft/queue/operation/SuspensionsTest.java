@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Entry;
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.WriteEntries;
+import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.queue.store.Batch;
+import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
@@ -128,6 +135,40 @@ class SuspensionsTest {
         assertThat(other.resume(ZONE)).isTrue();
       }
     }
+  }
+
+  @Test
+  void i10_the_end_of_an_old_suspension_does_not_end_a_new_one_of_the_target() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      Queue queue = cluster.startAll().queue("n1");
+      Suspension over = new Suspension("ann", "old", 1, 2, 0, "");
+      ControlStateMachine earlier = stateWith(Map.of(ZONE, over, ACCOUNT, over, DOMAIN, over.ended(2)));
+      for (SuspensionTarget target : List.of(ZONE, ACCOUNT, DOMAIN)) {
+        assertThat(queue.suspensions().suspend(target, "bob", "new", 0)).isTrue();
+      }
+
+      new Suspensions(earlier, queue.entries(), cluster::now).tidyIfLeading();
+
+      assertThat(queue.entries().all(SuspendedTargets.NAMESPACE, ""))
+          .hasSize(3)
+          .allMatch(row -> row.value().isActive());
+    }
+  }
+
+  private static ControlStateMachine stateWith(Map<SuspensionTarget, Suspension> suspensions) {
+    ControlStateMachine control = new ControlStateMachine();
+    MemoryStore store = new MemoryStore(control.tables());
+    control.load(store);
+    WriteEntries.Builder write = WriteEntries.newBuilder();
+    suspensions.forEach(
+        (target, suspension) -> write.addChanges(SuspendedTargets.NAMESPACE.put(target.key(), suspension, 0)));
+    AppliedPosition at = new AppliedPosition(1, 1, 1);
+    Batch batch = store.begin();
+    var _ = control.apply(Entry.newBuilder().addRecords(Record.newBuilder().setWriteEntries(write)).build(), at, batch);
+    store.commit(batch, at);
+    control.applied(at);
+    assertThat(control.current().targets().all()).isEqualTo(suspensions);
+    return control;
   }
 
   @Test
