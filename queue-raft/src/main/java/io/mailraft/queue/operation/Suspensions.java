@@ -264,7 +264,8 @@ public final class Suspensions {
     List<SuspensionTarget> over = new ArrayList<>();
     for (Map.Entry<SuspensionTarget, Suspension> entry : targets.all().entrySet()) {
       Optional<EntryChange> change =
-          next(entry, targets, now).flatMap(step -> change(entry.getKey(), entry.getValue(), step, now));
+          next(entry, targets, now)
+              .flatMap(step -> change(entry.getKey(), entry.getValue(), step, now));
       if (change.isPresent()) {
         changes.add(change.get());
         if (entry.getValue().isOver(now)) {
@@ -286,7 +287,8 @@ public final class Suspensions {
   }
 
   /** Returns the change for a step; empty if the target has got another suspension meanwhile. */
-  private Optional<EntryChange> change(SuspensionTarget target, Suspension seen, Step step, long nowMillis) {
+  private Optional<EntryChange> change(
+      SuspensionTarget target, Suspension seen, Step step, long nowMillis) {
     return entries
         .get(SuspendedTargets.NAMESPACE, target.key())
         .filter(row -> row.value().equals(seen))

@@ -432,8 +432,8 @@ final class DeliveryTable {
   }
 
   /**
-   * Queues a held delivery. One that is to be sent later waits for its time. Returns false
-   * in any other state.
+   * Queues a held delivery. One that is to be sent later waits for its time. Returns false in any
+   * other state.
    */
   boolean release(DeliveryId delivery, String reason, long stampMillis, Batch batch) {
     return requeueEarly(delivery, Operation.RELEASE, reason, stampMillis, batch);
@@ -509,7 +509,8 @@ final class DeliveryTable {
     int events = addEvent(delivery, row.get(), kind, event, batch);
     long sendAtMillis =
         row.get().getSinceMillis() == NOT_YET
-            ? sendAtMillis(row.get(), MessageTable.find(delivery.message(), batch).orElseThrow().getEnvelope())
+            ? sendAtMillis(
+                row.get(), MessageTable.find(delivery.message(), batch).orElseThrow().getEnvelope())
             : 0;
     if (sendAtMillis > stampMillis) {
       StoredDelivery later =

@@ -3,18 +3,15 @@ package io.mailraft.queue.operation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.WriteEntries;
-import io.mailraft.queue.control.ControlStateMachine;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
+import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
@@ -22,6 +19,9 @@ import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.queue.store.Batch;
+import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.submit.Upload;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -142,7 +142,8 @@ class SuspensionsTest {
     try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
       Queue queue = cluster.startAll().queue("n1");
       Suspension over = new Suspension("ann", "old", 1, 2, 0, "");
-      ControlStateMachine earlier = stateWith(Map.of(ZONE, over, ACCOUNT, over, DOMAIN, over.ended(2)));
+      ControlStateMachine earlier =
+          stateWith(Map.of(ZONE, over, ACCOUNT, over, DOMAIN, over.ended(2)));
       for (SuspensionTarget target : List.of(ZONE, ACCOUNT, DOMAIN)) {
         assertThat(queue.suspensions().suspend(target, "bob", "new", 0)).isTrue();
       }
@@ -161,10 +162,15 @@ class SuspensionsTest {
     control.load(store);
     WriteEntries.Builder write = WriteEntries.newBuilder();
     suspensions.forEach(
-        (target, suspension) -> write.addChanges(SuspendedTargets.NAMESPACE.put(target.key(), suspension, 0)));
+        (target, suspension) ->
+            write.addChanges(SuspendedTargets.NAMESPACE.put(target.key(), suspension, 0)));
     AppliedPosition at = new AppliedPosition(1, 1, 1);
     Batch batch = store.begin();
-    var _ = control.apply(Entry.newBuilder().addRecords(Record.newBuilder().setWriteEntries(write)).build(), at, batch);
+    var _ =
+        control.apply(
+            Entry.newBuilder().addRecords(Record.newBuilder().setWriteEntries(write)).build(),
+            at,
+            batch);
     store.commit(batch, at);
     control.applied(at);
     assertThat(control.current().targets().all()).isEqualTo(suspensions);

@@ -16,8 +16,8 @@ import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreMessage;
-import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
@@ -282,7 +282,12 @@ class OldestDeliveryTrackerTest {
               .setBody(ByteString.copyFromUtf8("x"))
               .setEnvelope(Envelope.newBuilder().setSendAtMillis(START))
               .addRecipients(
-                  Recipient.newBuilder().setSeq(1).setAddress("a@d").setZone("z").setDomain("d").setSendAtMillis(recipientMillis));
+                  Recipient.newBuilder()
+                      .setSeq(1)
+                      .setAddress("a@d")
+                      .setZone("z")
+                      .setDomain("d")
+                      .setSendAtMillis(recipientMillis));
       apply(Record.newBuilder().setStoreMessage(message));
     }
 
