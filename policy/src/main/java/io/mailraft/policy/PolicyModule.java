@@ -90,7 +90,7 @@ public final class PolicyModule implements AutoCloseable {
         new AccessControl(
             config.access(),
             queue.entries(),
-            new HookLogins(hooks::acquire),
+            new HookLogins(hooks::acquire, hooks::isLoaded),
             context.tasks(),
             context.clock());
     this.suppressionList =

@@ -76,7 +76,7 @@ final class AccessRun {
     return with(
         AccessFixtures.authenticator(
             AccessFixtures.access(Optional.empty()),
-            new HookLogins(logins),
+            new HookLogins(logins, () -> true),
             follower,
             System::nanoTime));
   }

@@ -78,7 +78,7 @@ class HttpAuthenticatorTest {
   private void checkLoginsBy(HookServer server) {
     ZoneMtaHooks hooks = ZoneMtaHooks.auth(server.config("/", TIMEOUT));
     open.push(hooks);
-    logins = new HookLogins(hooks);
+    logins = new HookLogins(hooks, () -> true);
   }
 
   private HttpServers servers(AccessConfig access, ListenerAuth auth, Optional<TlsIdentity> tls)

@@ -11,6 +11,7 @@ import io.mailraft.security.auth.Transport;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,9 +20,15 @@ import org.slf4j.LoggerFactory;
  * Logins that hooks check.
  *
  * @param hooks returns the current hooks, which the caller closes
+ * @param loaded returns whether the current hooks are those of a cluster document
  */
-public record HookLogins(Supplier<HookChain> hooks) implements PluginLogins {
+public record HookLogins(Supplier<HookChain> hooks, BooleanSupplier loaded) implements PluginLogins {
   private static final Logger LOG = LoggerFactory.getLogger(HookLogins.class);
+
+  @Override
+  public boolean isReady() {
+    return loaded.getAsBoolean();
+  }
 
   @Override
   public boolean exist() {

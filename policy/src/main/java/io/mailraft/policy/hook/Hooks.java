@@ -59,6 +59,7 @@ public final class Hooks implements AutoCloseable {
 
   private volatile HookChain chain = HookChain.NONE;
   private volatile List<String> problems = List.of();
+  private volatile boolean loaded;
   private volatile boolean closed;
 
   /**
@@ -130,6 +131,11 @@ public final class Hooks implements AutoCloseable {
     firstApplied.join();
   }
 
+  /** Returns whether the hooks of a cluster document have been created since the start. */
+  public boolean isLoaded() {
+    return loaded;
+  }
+
   /** Returns why hooks are unavailable, one text for each of them. */
   public List<String> problems() {
     return problems;
@@ -149,6 +155,7 @@ public final class Hooks implements AutoCloseable {
         document = next == null ? document : next;
         stamps = stamps(document);
         create(document);
+        loaded = true;
         firstApplied.complete(null);
         retryNanos = System.nanoTime() + RETRY_NANOS;
       } catch (InterruptedException e) {

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +53,7 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
   private Authenticator byHook(AccessConfig access, HttpHookConfig hook) throws IOException {
     ZoneMtaHooks hooks = ZoneMtaHooks.auth(hook);
     open.add(hooks);
-    return authenticator(access, new HookLogins(hooks));
+    return authenticator(access, new HookLogins(hooks, () -> true));
   }
 
   private HookServer server(HookServer.Answer answer) throws IOException {
@@ -94,6 +95,22 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
     }
     server.answer(HookServer.status(200));
     assertThat(ask(authenticator, "alice", "x")).isEqualTo(admitted("alice"));
+  }
+
+  @Test
+  void until_the_hooks_are_loaded_their_logins_are_temporary_and_never_counted() throws Exception {
+    ZoneMtaHooks hooks = ZoneMtaHooks.auth(server(HookServer.status(200)).config("/", TIMEOUT));
+    open.add(hooks);
+    AtomicBoolean loaded = new AtomicBoolean();
+    Authenticator authenticator =
+        authenticator(
+            AccessFixtures.access(Optional.empty(), 1, 1),
+            new HookLogins(() -> loaded.get() ? hooks.get() : HookChain.NONE, loaded::get));
+    for (int i = 0; i < 3; i++) {
+      assertThat(ask(authenticator, "alice", "right")).isEqualTo(new AuthResult.Unavailable());
+    }
+    loaded.set(true);
+    assertThat(ask(authenticator, "alice", "right")).isEqualTo(admitted("alice"));
   }
 
   @Test
@@ -430,7 +447,8 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
             TestChain.of(
                 new Spool(directory, 0, 1 << 20),
                 new HookLimits(TIMEOUT, 1, HookLimits.OnError.DEFER),
-                plugin));
+                plugin),
+            () -> true);
     Authenticator authenticator =
         authenticator(AccessFixtures.access(Optional.empty(), 2, 100), logins);
     assertThat(ask(authenticator, new Token("a.b.right"), HERE)).isEqualTo(admitted("a.b"));

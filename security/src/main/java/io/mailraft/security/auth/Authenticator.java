@@ -368,6 +368,10 @@ public final class Authenticator implements AutoCloseable {
     }
     Optional<Password> local = local(credentials);
     Optional<KnownAccount> account = account(credentials);
+    if (account.isEmpty() && !plugins.isReady()) {
+      // The HTTP listener is bound before the node has joined. A hook may know the name.
+      return CompletableFuture.completedFuture(new AuthResult.Unavailable());
+    }
     if (account.isEmpty() && plugins.exist()) {
       return plugins.authenticate(credentials, client, transport);
     }

@@ -10,6 +10,11 @@ public interface PluginLogins {
   PluginLogins NONE =
       new PluginLogins() {
         @Override
+        public boolean isReady() {
+          return true;
+        }
+
+        @Override
         public boolean exist() {
           return false;
         }
@@ -25,6 +30,9 @@ public interface PluginLogins {
           return CompletableFuture.completedFuture(new AuthResult.Denied());
         }
       };
+
+  /** Returns whether the hooks have been loaded. Before, it is unknown whether they check logins. */
+  boolean isReady();
 
   /** Returns whether hooks check logins now. */
   boolean exist();

@@ -198,6 +198,11 @@ class AuthenticatorTest extends AuthenticatorCase {
     PluginLogins denying =
         new PluginLogins() {
           @Override
+          public boolean isReady() {
+            return true;
+          }
+
+          @Override
           public boolean exist() {
             return true;
           }
