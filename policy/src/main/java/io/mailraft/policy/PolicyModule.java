@@ -99,6 +99,7 @@ public final class PolicyModule implements AutoCloseable {
     this.deliveryHooks =
         new DeliveryHooks(
             hooks::acquire,
+            hooks.firstApplied(),
             this::sources,
             zone -> context.router().get().zones().contains(zone),
             outcomes,
@@ -159,7 +160,7 @@ public final class PolicyModule implements AutoCloseable {
    * have joined its cluster.
    */
   public void start() {
-    hooks.awaitFirst();
+    hooks.firstApplied().join();
     automaticSuppression.start(context.tasks());
     forwardedSenders.start(context.tasks());
   }

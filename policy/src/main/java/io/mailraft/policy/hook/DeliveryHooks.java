@@ -39,6 +39,7 @@ public final class DeliveryHooks implements OutcomeSink {
   private static final int OUTCOMES_MAX = 10_000;
 
   private final Supplier<HookChain> hooks;
+  private final CompletableFuture<Void> firstApplied;
   private final Function<String, List<String>> sources;
   private final Predicate<String> isZone;
   private final OutcomeSink outcomes;
@@ -60,18 +61,21 @@ public final class DeliveryHooks implements OutcomeSink {
 
   /**
    * @param hooks returns the current hooks, which the caller closes
+   * @param firstApplied completes when the hooks of the first cluster document are current
    * @param sources returns the source addresses of this node in a zone
    * @param isZone returns whether a zone exists; others are ignored, as in routing
    * @param outcomes receives all outcomes
    */
   public DeliveryHooks(
       Supplier<HookChain> hooks,
+      CompletableFuture<Void> firstApplied,
       Function<String, List<String>> sources,
       Predicate<String> isZone,
       OutcomeSink outcomes,
       Operations operations,
       HookWork work) {
     this.hooks = hooks;
+    this.firstApplied = firstApplied;
     this.sources = sources;
     this.isZone = isZone;
     this.outcomes = outcomes;
@@ -85,6 +89,17 @@ public final class DeliveryHooks implements OutcomeSink {
    * @param engine receives the claims to attempt
    */
   public void offer(List<Claim> claims, Consumer<List<Claim>> engine) {
+    if (!firstApplied.isDone()) {
+      // After a restart, the first claims can arrive while plugins and scripts still start.
+      Thread.ofVirtual()
+          .name("attempt-hooks")
+          .start(
+              () -> {
+                firstApplied.join();
+                offer(claims, engine);
+              });
+      return;
+    }
     try (HookChain chain = hooks.get()) {
       if (!chain.hasAttemptHooks()) {
         engine.accept(claims);

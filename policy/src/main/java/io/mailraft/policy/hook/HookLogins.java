@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * @param hooks returns the current hooks, which the caller closes
  * @param loaded returns whether the current hooks are those of a cluster document
  */
-public record HookLogins(Supplier<HookChain> hooks, BooleanSupplier loaded) implements PluginLogins {
+public record HookLogins(Supplier<HookChain> hooks, BooleanSupplier loaded)
+    implements PluginLogins {
   private static final Logger LOG = LoggerFactory.getLogger(HookLogins.class);
 
   @Override

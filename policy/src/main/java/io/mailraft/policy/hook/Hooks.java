@@ -126,9 +126,9 @@ public final class Hooks implements AutoCloseable {
     documents.add(document);
   }
 
-  /** Waits until the first cluster document has been applied. */
-  public void awaitFirst() {
-    firstApplied.join();
+  /** Returns a future that completes when the first cluster document has been applied. */
+  public CompletableFuture<Void> firstApplied() {
+    return firstApplied.copy();
   }
 
   /** Returns whether the hooks of a cluster document have been created since the start. */

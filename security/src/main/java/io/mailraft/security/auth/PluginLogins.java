@@ -31,7 +31,9 @@ public interface PluginLogins {
         }
       };
 
-  /** Returns whether the hooks have been loaded. Before, it is unknown whether they check logins. */
+  /**
+   * Returns whether the hooks have been loaded. Before, it is unknown whether they check logins.
+   */
   boolean isReady();
 
   /** Returns whether hooks check logins now. */
