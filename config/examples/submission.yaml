@@ -3,6 +3,7 @@
 node: { id: n1, dataDir: /var/lib/mailraft }
 
 # Your own application can check further accounts, and decide about each message (docs/operate/plugins.md).
+# Hooks belong to the cluster document: after the first start, change them with "mailraft config apply".
 # hooks:
 #   http:
 #     app: { url: "http://127.0.0.1:8000/mail-policy", events: [auth, sender] }
