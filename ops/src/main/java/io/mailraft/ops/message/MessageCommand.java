@@ -34,8 +34,7 @@ import picocli.CommandLine.Parameters;
 public final class MessageCommand extends AdminCommand {
   private static final String EXIT_STATUS =
       "Exit status: 0 if all deliveries were changed; 1 if none matches, or if a delivery was not"
-          + " changed because an attempt is in progress or it has ended; 2 if the command line is"
-          + " wrong; 3 if the node cannot be reached.";
+          + " changed because of its state; 2 if the command line is wrong; 3 if the node cannot be reached.";
 
   private MessageCommand() {}
 
@@ -75,8 +74,8 @@ public final class MessageCommand extends AdminCommand {
   @Command(
       name = "release",
       description = {
-        "Releases held deliveries. They are attempted at once. Without filters, releases all held"
-            + " mail.",
+        "Releases held deliveries. They are attempted at once, but scheduled mail waits for its"
+            + " time. Without filters, releases all held mail.",
         EXIT_STATUS
       })
   int release(@Mixin Target target) throws AdminException, InterruptedException {

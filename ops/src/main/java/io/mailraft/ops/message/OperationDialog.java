@@ -203,7 +203,8 @@ final class OperationDialog {
 
   private static String result(QueueOperation operation) {
     StringBuilder text = new StringBuilder();
-    text.append("%,d deliveries changed".formatted(operation.getChanged()));
+    long changed = operation.getChanged();
+    text.append("%,d %s changed".formatted(changed, changed == 1 ? "delivery" : "deliveries"));
     if (operation.getUnchanged() > 0) {
       text.append(", %,d had ended or no longer matched".formatted(operation.getUnchanged()));
     }
