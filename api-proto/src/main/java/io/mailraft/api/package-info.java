@@ -18,7 +18,7 @@
  *
  * <h2>Failure</h2>
  *
- * An unknown record kind in a log stops the replica that reads it (DESIGN §6).
+ * An unknown record kind in a log stops the replica that reads it.
  *
  * <h2>Security</h2>
  *

@@ -5,7 +5,7 @@ import java.util.HexFormat;
 
 /**
  * Id of a message: 18 hex digits, of which 11 are milliseconds, 3 a counter, 2 the node and 2 the
- * shard (DESIGN §4).
+ * shard.
  *
  * @param stem the first 16 digits, an unsigned number that grows with time
  * @param shard the last 2 digits, 0 to 255

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * Monitor of the free disk space under the data directory. New mail is rejected before the disk is
- * so full that writes of the node could fail (DESIGN §6).
+ * so full that writes of the node could fail.
  */
 public final class DiskSpaceMonitor {
   /**

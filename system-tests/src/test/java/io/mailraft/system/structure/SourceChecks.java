@@ -49,8 +49,7 @@ final class SourceChecks {
   private static final Pattern NOTE_WITHOUT_OWNER =
       Pattern.compile("\\b(" + "TODO|" + "FIXME|" + "XXX)\\b(?!\\([a-z][a-z0-9._-]*\\))");
 
-  /** A section sign cites DESIGN; everything else has an ASCII spelling. */
-  private static final Pattern NON_ASCII = Pattern.compile("[^\\x00-\\x7F\\u00A7]");
+  private static final Pattern NON_ASCII = Pattern.compile("[^\\x00-\\x7F]");
 
   private static final Pattern REGISTRY =
       Pattern.compile(

@@ -133,8 +133,7 @@ final class SourceChecksTest {
     assertThat(SourceChecks.nonAscii(main("A.java", "int a;\n// a \u2014 b")))
         .hasToString("[" + MAIN + "A.java:2: U+2014 is not ASCII]");
     assertThat(SourceChecks.nonAscii(main("A.java", "int \u00fc;"))).hasSize(1);
-    assertThat(SourceChecks.nonAscii(main("A.java", "String s = \"\u2013\"; // DESIGN \u00a74")))
-        .isEmpty();
+    assertThat(SourceChecks.nonAscii(main("A.java", "String s = \"\u2013\";"))).isEmpty();
     assertThat(SourceChecks.nonAscii(new SourceFile("a/src/test/java/A.java", "// \u2014")))
         .isEmpty();
   }

@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Group commit: combines proposed records into log entries (DESIGN 4.3).
+ * Group commit: combines proposed records into log entries.
  *
  * <p>If no entry is in progress, the waiting records become the next entry immediately. Otherwise
  * records are collected until that entry is done. So a single record needs no timer, and under load
