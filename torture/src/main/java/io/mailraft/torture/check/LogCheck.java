@@ -31,11 +31,12 @@ public final class LogCheck {
               "ConcurrentModificationException",
               "OutOfMemoryError",
               "StackOverflowError",
-              // Exception: a replica that stopped because of its disk rejects all later entries.
-              "ApplyException(?!: group \\S+ stopped before this entry)",
+              "ApplyException",
               "shard rejected outcomes",
               "outcome dropped",
-              "leader task failed",
+              // The effects of faults on a task of a shard have the level WARN.
+              "ERROR PeriodicTasks periodic task failed, retrying task=shard-",
+              "claim scheduler failed",
               "lease request failed",
               "passing claims to delivery failed",
               // Exception: a removed node can renew its lease until it stops.

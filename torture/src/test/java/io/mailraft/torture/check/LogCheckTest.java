@@ -18,7 +18,6 @@ class LogCheckTest {
         log,
         List.of(
             "2026-01-01T00:00:00.000Z WARN  i.m.q.OutcomeReporter cannot report outcomes, retrying",
-            "Caused by: io.x.ApplyException: group shard-0 stopped before this entry",
             "ERROR i.m.queue.NodeLease cluster rejected this node, retrying reason=\"node n3 is not a"
                 + " member of the cluster\" logIndex=7",
             "Caused by: io.x.ApplyException: a record of kind 99",
@@ -28,5 +27,22 @@ class LogCheckTest {
         .satisfiesExactly(
             line -> assertThat(line).contains("kind 99"),
             line -> assertThat(line).contains("duplicate outcome"));
+  }
+
+  @Test
+  void bugs_in_the_tasks_of_a_shard_leader_are_found() throws Exception {
+    Path log = directory.resolve("n1.err");
+    Files.write(
+        log,
+        List.of(
+            "WARN  PeriodicTasks periodic task failed, retrying task=shard-0-expiry failures=60"
+                + " error=\"io.x.StoreException: closed\"",
+            "ERROR PeriodicTasks periodic task failed, retrying task=shard-12-requeueing failures=1"
+                + " error=\"java.lang.IllegalStateException\"",
+            "ERROR ShardLeader claim scheduler failed, retrying group=shard-0"));
+    assertThat(LogCheck.internalErrors(log))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("shard-12-requeueing"),
+            line -> assertThat(line).contains("claim scheduler"));
   }
 }
