@@ -364,18 +364,31 @@ final class DeliveryTable {
   }
 
   /**
-   * Makes an operation apply at the end of a claim. It replaces an earlier one. Returns false if
-   * the delivery is not claimed.
+   * Makes an operation apply at the end of a claim. It replaces an earlier one, unless that one
+   * stops the mail more firmly (I10). Returns false if the delivery is not claimed.
    */
   boolean applyAfterClaim(DeliveryId delivery, DeliveryOperation operation, Batch batch) {
     ClaimOwner owner = claims.get(delivery);
     if (owner == null) {
       return false;
     }
+    if (operationAfterClaim(delivery)
+        .filter(earlier -> precedence(earlier) > precedence(operation))
+        .isPresent()) {
+      return true;
+    }
     DeliveryOperation waiting = operation.toBuilder().clearDeliveries().clearAfterClaim().build();
     batch.put(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery), waiting.toByteArray());
     claimsWithOperation.put(delivery, new ClaimWithOperation(owner.node(), waiting));
     return true;
+  }
+
+  private static int precedence(DeliveryOperation operation) {
+    return switch (operation.getKind()) {
+      case CANCEL, BOUNCE, EXPIRE_AT_DEADLINE -> 2;
+      case HOLD -> 1;
+      default -> 0;
+    };
   }
 
   /** Returns the operation that applies at the end of the claim of a delivery. */

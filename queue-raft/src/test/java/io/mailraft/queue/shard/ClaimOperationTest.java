@@ -1,0 +1,99 @@
+package io.mailraft.queue.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.api.log.ClaimDeliveries;
+import io.mailraft.api.log.DeliveryOperation;
+import io.mailraft.api.log.DeliveryRef;
+import io.mailraft.api.log.Entry;
+import io.mailraft.api.log.FenceNode;
+import io.mailraft.api.log.OperationKind;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.claim.ClaimOwner;
+import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.shard.row.ShardKeys;
+import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.queue.store.Batch;
+import io.mailraft.queue.store.MemoryStore;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Operations that wait for the end of the same claim. */
+class ClaimOperationTest {
+  private static final Lane LANE = new Lane("bulk", "example.com");
+  private static final long NOW_MILLIS = 1_800_000_000_000L;
+  private static final DeliveryId DELIVERY = new DeliveryId(new MessageId(NOW_MILLIS << 20, 0), 1);
+
+  private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
+  private final ShardStateMachine stateMachine = new ShardStateMachine(0);
+  private long index;
+
+  private void apply(Record.Builder record) {
+    AppliedPosition at = new AppliedPosition(1, ++index, NOW_MILLIS);
+    Batch batch = store.begin();
+    stateMachine.apply(Entry.newBuilder().addRecords(record).build(), at, batch);
+    store.commit(batch, at);
+    stateMachine.applied(at);
+    ShardInvariants.check(store, stateMachine);
+  }
+
+  private void fence(boolean live) {
+    apply(
+        Record.newBuilder().setFence(FenceNode.newBuilder().setNode(1).setEpoch(1).setLive(live)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CANCEL, MOVE, CANCELLED",
+    "CANCEL, HOLD, CANCELLED",
+    "BOUNCE, HOLD, BOUNCED",
+    "HOLD, MOVE, HELD",
+    "MOVE, HOLD, HELD",
+    "HOLD, CANCEL, CANCELLED",
+    "BOUNCE, CANCEL, CANCELLED",
+    "MOVE, MOVE, QUEUED"
+  })
+  void i10_a_later_operation_does_not_let_stopped_mail_leave(
+      OperationKind first, OperationKind second, String state) {
+    stateMachine.load(store);
+    StoreMessage.Builder message =
+        StoreMessage.newBuilder()
+            .setId(DELIVERY.message().toByteString())
+            .setBody(ByteString.copyFromUtf8("x"));
+    // The second recipient keeps the message open.
+    for (int seq = 1; seq <= 2; seq++) {
+      message.addRecipients(
+          Recipient.newBuilder()
+              .setSeq(seq)
+              .setAddress("r" + seq + "@example.com")
+              .setZone(LANE.zone())
+              .setDomain(LANE.domain()));
+    }
+    apply(Record.newBuilder().setStoreMessage(message));
+    fence(true);
+    DeliveryRef ref = new ClaimOwner(1, 1, LANE, 0).ref(DELIVERY);
+    apply(
+        Record.newBuilder()
+            .setClaim(ClaimDeliveries.newBuilder().setNode(1).setEpoch(1).addDeliveries(ref)));
+
+    for (OperationKind kind : List.of(first, second)) {
+      apply(
+          Record.newBuilder()
+              .setOperation(
+                  DeliveryOperation.newBuilder()
+                      .setKind(kind)
+                      .setZone(kind == OperationKind.MOVE ? "other" : "")
+                      .setAfterClaim(true)
+                      .addDeliveries(ref)));
+    }
+    fence(false);
+
+    assertThat(DeliveryTable.find(DELIVERY, store).orElseThrow().getState().name()).endsWith(state);
+  }
+}
