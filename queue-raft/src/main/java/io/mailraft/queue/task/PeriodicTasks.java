@@ -198,6 +198,7 @@ public final class PeriodicTasks implements AutoCloseable {
     private long nextLogNanos = System.nanoTime();
     private long failures;
     private boolean isFailureLogged;
+    private boolean isBugLogged;
 
     RunningTask(String name, Task task) {
       this.name = name;
@@ -234,15 +235,16 @@ public final class PeriodicTasks implements AutoCloseable {
     private void onFailure(Throwable cause) {
       failures++;
       boolean isTemporary = cause instanceof TemporaryFailure;
-      if (stopped
-          || (isTemporary && sinceSuccess().compareTo(TOLERATED) < 0)
-          || System.nanoTime() - nextLogNanos < 0) {
+      boolean isBug = !isTemporary && (cause instanceof RuntimeException || cause instanceof Error);
+      // A warning must not hide a bug that follows it.
+      boolean isRepetition = System.nanoTime() - nextLogNanos < 0 && (isBugLogged || !isBug);
+      if (stopped || (isTemporary && sinceSuccess().compareTo(TOLERATED) < 0) || isRepetition) {
         LOG.debug("periodic task failed task={}", name, cause);
         return;
       }
       nextLogNanos = System.nanoTime() + LOG_INTERVAL.toNanos();
       isFailureLogged = true;
-      boolean isBug = !isTemporary && (cause instanceof RuntimeException || cause instanceof Error);
+      isBugLogged = isBug;
       LOG.atLevel(isBug ? Level.ERROR : Level.WARN)
           .setCause(isBug ? cause : null)
           .log(

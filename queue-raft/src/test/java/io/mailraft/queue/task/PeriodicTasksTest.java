@@ -117,6 +117,22 @@ final class PeriodicTasksTest {
   }
 
   @Test
+  void an_earlier_warning_does_not_hide_a_bug() throws Exception {
+    tasks.every(
+        "mixed",
+        OFTEN,
+        () -> {
+          throw runs.incrementAndGet() == 1
+              ? new IOException("sample")
+              : new IllegalStateException("sample");
+        });
+    awaitRuns(20);
+    assertThat(warnings("mixed"))
+        .extracting(ILoggingEvent::getLevel)
+        .containsExactly(Level.WARN, Level.ERROR);
+  }
+
+  @Test
   void a_task_runs_again_after_a_stack_overflow_which_does_not_stop_a_node() throws Exception {
     tasks.every(
         "deep",
