@@ -44,7 +44,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** gRPC service for the state of the cluster: status, replicas, suspensions and quotas. */
-public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /** Time for the checksums if the client names none. */
   private static final Duration CHECKSUM_TIMEOUT = Duration.ofSeconds(30);
 
@@ -65,7 +65,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * @param router router that the listeners use at present
    * @param dnssec whether the DNS answers of this node are authenticated
    */
-  public ClusterService(
+  ClusterService(
       MailraftConfig config,
       Supplier<List<String>> notices,
       ClusterNotices clusterNotices,

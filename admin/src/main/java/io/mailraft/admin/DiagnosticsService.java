@@ -32,7 +32,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** gRPC service for checks and trials, which send no mail and change nothing. */
-public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
+final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private final MailraftConfig config;
   private final Supplier<Router> router;
   private final Predicate<String> mayChooseZone;
@@ -49,7 +49,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
    * @param replies classifier of refusals
    * @param rewriting trial of the rules that rewrite mail
    */
-  public DiagnosticsService(
+  DiagnosticsService(
       MailraftConfig config,
       Supplier<Router> router,
       Predicate<String> mayChooseZone,

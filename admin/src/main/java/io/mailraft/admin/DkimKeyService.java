@@ -21,13 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** gRPC service for DKIM keys. Never returns or logs a private key. */
-public final class DkimKeyService extends DkimKeysGrpc.DkimKeysImplBase {
+final class DkimKeyService extends DkimKeysGrpc.DkimKeysImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(DkimKeyService.class);
   private static final int PAGE = 1000;
 
   private final DkimKeys keys;
 
-  public DkimKeyService(DkimKeys keys) {
+  DkimKeyService(DkimKeys keys) {
     this.keys = keys;
   }
 

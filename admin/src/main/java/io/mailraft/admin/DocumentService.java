@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** gRPC service for the cluster document, and for the settings in force. */
-public final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
+final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
   private final DocumentRpcs documents;
   private final EffectiveSettingsRpc effectiveSettings;
 
@@ -36,7 +36,7 @@ public final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
    * @param routes finds the hosts of a domain
    * @param secrets secrets that the cluster document can refer to
    */
-  public DocumentService(
+  DocumentService(
       Queue queue, Supplier<List<Setting>> settings, RouteLookup routes, SecretStore secrets) {
     this.documents =
         new DocumentRpcs(

@@ -21,13 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** gRPC service for secrets. Never returns or logs them. */
-public final class SecretService extends SecretsGrpc.SecretsImplBase {
+final class SecretService extends SecretsGrpc.SecretsImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(SecretService.class);
   private static final int PAGE = 1000;
 
   private final SecretStore secrets;
 
-  public SecretService(SecretStore secrets) {
+  SecretService(SecretStore secrets) {
     this.secrets = secrets;
   }
 

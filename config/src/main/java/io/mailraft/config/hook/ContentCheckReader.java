@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Reader of the section {@code hooks.checks}. */
-public final class ContentCheckReader {
+final class ContentCheckReader {
   /** rspamd closes the connection for larger messages unless it is configured. */
-  public static final long BYTES_MAX = 50L << 20;
+  static final long BYTES_MAX = 50L << 20;
 
   static final Duration TIMEOUT = Duration.ofSeconds(30);
   static final int CALLS_MAX = 20;

@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * document needs its own instance, because the warm-up of an address must be equal in all pools:
  * its sends are counted over all of them.
  */
-public final class PoolReader {
+final class PoolReader {
   /** Default weight of a source. */
-  public static final int WEIGHT = 1;
+  static final int WEIGHT = 1;
 
   private static final String ADDRESS = "address";
   private static final String NODE = "node";

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Attempt for one call of a hook. The state is taken from it when the hook returns. */
-public final class AttemptView implements DeliveryAttempt {
+final class AttemptView implements DeliveryAttempt {
   private final State before;
   private final EditableHeaders headers = EditableHeaders.of(HeaderFields.parse(new byte[0]));
   private volatile Optional<String> source;
