@@ -2,12 +2,11 @@ package io.mailraft.delivery;
 
 import io.mailraft.config.node.DeliveryConfig;
 import io.mailraft.config.node.DnsConfig;
-import io.mailraft.delivery.engine.DeliveryEngine;
 import java.net.InetAddress;
 import java.util.List;
 
 /**
- * Settings of a {@link DeliveryEngine} that do not change while it runs.
+ * Settings of a {@code DeliveryEngine} that do not change while it runs.
  *
  * @param delivery timeouts, retries and limits
  * @param dns name servers

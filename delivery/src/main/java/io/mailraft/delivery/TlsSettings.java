@@ -1,11 +1,10 @@
 package io.mailraft.delivery;
 
-import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.tls.StsPolicyStore;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * What a {@link DeliveryEngine} needs for verified and authenticated connections.
+ * What a {@code DeliveryEngine} needs for verified and authenticated connections.
  *
  * @param authorities authorities that sign the certificates of hosts
  * @param stsPolicies storage of MTA-STS policies

@@ -1,7 +1,6 @@
 package io.mailraft.config.document;
 
 import com.google.re2j.Pattern;
-import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.problem.DocumentKeys;
@@ -52,7 +51,7 @@ public final class ClusterDocumentYaml {
    * Reads a document, whose keys are all optional. The zones always contain {@code default}.
    *
    * @param name name of the text in messages
-   * @throws ConfigException as {@link ConfigLoader#load} does
+   * @throws ConfigException as {@code ConfigLoader.load} does
    */
   public static ClusterDocumentSettings parse(String yaml, String name) throws ConfigException {
     return YamlDocument.read(yaml, name, ClusterDocumentYaml::settings);

@@ -1,6 +1,5 @@
 package io.mailraft.config.node;
 
-import io.mailraft.config.MailraftConfig;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,8 +12,8 @@ import java.util.Optional;
  * @param dataDir directory of the queue; created if missing
  * @param addresses local addresses that the node may send from
  * @param user user that the node runs as if root starts it
- * @param secretsKeyFile key that encrypts the secrets of the cluster; empty: the default of {@link
- *     MailraftConfig#secretsKeyFile}
+ * @param secretsKeyFile key that encrypts the secrets of the cluster; empty: the default of {@code
+ *     MailraftConfig.secretsKeyFile}
  */
 public record NodeConfig(
     String id,

@@ -3,7 +3,6 @@ package io.mailraft.mail.syntax;
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.header.HeaderWriter;
 import jakarta.mail.internet.MimeUtility;
 import java.io.UnsupportedEncodingException;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +13,7 @@ import java.util.Locale;
  * Validation of text for header fields, and its encoding in ASCII (RFC 2047).
  *
  * <p>Every value from clients passes {@link #check} or {@link #text} before it is used, so that no
- * value contains a line break. {@link HeaderWriter} checks the bytes of the written field again.
+ * value contains a line break. {@code HeaderWriter} checks the bytes of the written field again.
  */
 public final class HeaderEncoder {
   /** Text without a space of this length may not fit into a line of 998 octets. */

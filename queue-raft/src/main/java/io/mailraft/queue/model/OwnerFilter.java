@@ -1,13 +1,10 @@
 package io.mailraft.queue.model;
 
 import io.mailraft.api.log.Envelope;
-import io.mailraft.queue.operation.MessageOperations;
-import io.mailraft.queue.query.MessageHistory;
-import io.mailraft.queue.query.QueueBrowser;
 import java.util.Optional;
 
 /**
- * Selection of messages by their owner. {@link QueueBrowser}, {@link MessageHistory} and {@link
+ * Selection of messages by their owner. {@code QueueBrowser}, {@code MessageHistory} and {@code
  * MessageOperations} treat messages outside their selection as unknown.
  *
  * @param all whether all messages are selected

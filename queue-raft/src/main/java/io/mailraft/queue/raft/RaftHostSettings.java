@@ -2,7 +2,6 @@ package io.mailraft.queue.raft;
 
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.raft.host.RaftHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -10,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Settings of a {@link RaftHost}.
+ * Settings of a {@code RaftHost}.
  *
  * @param node id of this node, a key of {@code peers}
  * @param peers Raft address of every node by its id, at the start

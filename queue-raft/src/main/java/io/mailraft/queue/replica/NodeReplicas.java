@@ -9,7 +9,6 @@ import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.ClusterConfig;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.AssignmentFollower;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.LeaseExpirer;
@@ -722,7 +721,7 @@ public final class NodeReplicas implements AutoCloseable {
     host.transferLeadership(timeout, control.current().drains().keySet());
   }
 
-  /** See {@link Queue#setStalled}. */
+  /** See {@code Queue.setStalled}. */
   public void setStalled(boolean stalled) {
     placement.setStalled(stalled);
   }

@@ -1,6 +1,5 @@
 package io.mailraft.ingress.smtp.socket;
 
-import io.mailraft.ingress.smtp.SessionLimit;
 import io.mailraft.mail.spool.HeapReservation;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -13,7 +12,7 @@ import java.io.InputStream;
 final class HandshakeInput extends FilterInputStream {
   private static final int BYTES_MAX = 16 << 10;
 
-  /** Size of an ordinary handshake with a post-quantum key. {@link SessionLimit} covers it. */
+  /** Size of an ordinary handshake with a post-quantum key. {@code SessionLimit} covers it. */
   private static final int FREE_BYTES = 2 << 10;
 
   /** A list of signature algorithms, the most expensive one, was measured with 27. */

@@ -1,7 +1,6 @@
 package io.mailraft.queue.raft.member;
 
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.raft.auth.PeerCertificates;
 import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;
@@ -14,9 +13,9 @@ import java.util.TreeSet;
  * @param generation lowest generation of its storage ({@link StorageMembership}). It grows each
  *     time that the name joins, so that the storage of an earlier member is not accepted
  * @param replaces joining node: member that is removed when this one is active; empty: none
- * @param keys {@linkplain PeerCertificates#fingerprint(java.security.PublicKey) fingerprints} of
- *     the public keys of its certificates: one, or two during a rotation. Empty if the cluster does
- *     not issue the certificates
+ * @param keys {@code PeerCertificates.fingerprint(java.security.PublicKey) fingerprints} of the
+ *     public keys of its certificates: one, or two during a rotation. Empty if the cluster does not
+ *     issue the certificates
  */
 public record Member(
     String name,
