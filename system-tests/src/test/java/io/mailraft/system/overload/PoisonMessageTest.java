@@ -39,6 +39,7 @@ class PoisonMessageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** The first part of the sender or recipient selects the fault. It lasts while a file exists. */
+  @SuppressWarnings("InlineFormatString") // The source of a class is too long for a call.
   private static final String PLUGIN =
       """
       import io.mailraft.plugin.*;

@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.connection;
 
-import io.mailraft.ingress.http.ArmeriaFlags;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Delays the close after the last HTTP/1 response while the client still sends its body, because a
- * reset could destroy the response (RFC 9112 9.6). Replaces the {@linkplain ArmeriaFlags delay of
- * Armeria}. Used only by the event loop.
+ * reset could destroy the response (RFC 9112 9.6). Replaces the delay of Armeria, which {@code
+ * ArmeriaFlags} switches off. Used only by the event loop.
  */
 public final class LingeringClose extends ChannelDuplexHandler {
   private static final long DELAY_SECONDS = 3;

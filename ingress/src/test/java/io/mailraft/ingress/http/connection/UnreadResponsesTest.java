@@ -15,6 +15,7 @@ import io.mailraft.testkit.cluster.Await;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -59,7 +60,7 @@ class UnreadResponsesTest {
 
   private ServerBuilder builder() {
     return Server.builder()
-        .http(new InetSocketAddress(LOOPBACK, 0))
+        .http(new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), 0))
         .requestTimeoutMillis(0)
         .idleTimeoutMillis(0)
         .childChannelPipelineCustomizer(FramingCheck::addTo)
@@ -85,7 +86,7 @@ class UnreadResponsesTest {
     socket.setReceiveBufferSize(4096);
     socket.setSoTimeout((int) TIMEOUT.toMillis());
     socket.bind(new InetSocketAddress(from, 0));
-    socket.connect(new InetSocketAddress(LOOPBACK, port));
+    socket.connect(new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port));
     socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
     return socket;
   }

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 
 /** Sample with each way to run a backtracking expression. */
 public final class Backtracking {
+  @SuppressWarnings("StreamResourceLeak") // The sample never runs.
   List<Object> all(String text) throws IOException {
     Predicate<String> reference = text::matches;
     Supplier<String> lambda = () -> text.replaceFirst("a+", "");
