@@ -27,7 +27,11 @@ class InitCommandTest {
     Path node = directory.resolve("new/node");
     assertThat(run("init", node.toString())).as(err.toString()).isZero();
     assertThat(out.toString()).contains("mailraft start -d " + node);
-    assertThat(ConfigLoader.load(node.resolve("mailraft.yaml"))).isEqualTo(ConfigLoader.defaults());
+    assertThat(ConfigLoader.load(node.resolve("mailraft.yaml")))
+        .usingRecursiveComparison()
+        // The text has the keys that the file names, also those with default values.
+        .ignoringFields("documentYaml")
+        .isEqualTo(ConfigLoader.defaults());
   }
 
   @Test
