@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -107,6 +108,8 @@ class PoisonMessageTest {
 
   private final Set<String> arrived = ConcurrentHashMap.newKeySet();
   private final AtomicInteger hangingReplies = new AtomicInteger();
+  private final AtomicInteger delayed = new AtomicInteger();
+  private final CompletableFuture<Void> endOfDelay = new CompletableFuture<>();
   private final SmtpSink sink =
       SmtpSink.start(
           SmtpSink.Options.of(received -> arrived.addAll(received.recipients()))
@@ -117,6 +120,10 @@ class PoisonMessageTest {
   PoisonMessageTest() throws IOException {}
 
   private SinkAction answer(SessionPoint point) {
+    if (point.stage() == SessionStage.RCPT && point.argument().startsWith("to-delayed@")) {
+      delayed.incrementAndGet();
+      endOfDelay.join();
+    }
     if (point.stage() == SessionStage.RCPT
         && point.argument().startsWith("to-slow@")
         && Files.exists(file("armed"))) {
@@ -139,12 +146,16 @@ class PoisonMessageTest {
     Path source = Files.writeString(file("Faults.java"), PLUGIN.formatted(cluster.directory()));
     PluginJar.build(source, file("plugins/faults.jar"));
     Files.createFile(file("armed"));
+    // A claim goes to the node with the most room. So all nodes need the same share.
+    Files.createDirectories(file("conf.d"));
+    Files.writeString(file("conf.d/shares.yaml"), "zones: { default: { connections: 48 } }");
     cluster.startAll(TIMEOUT);
     return cluster.nodes().getFirst();
   }
 
   @AfterEach
   void stop() throws IOException {
+    endOfDelay.complete(null);
     try (sink) {
       cluster.close();
     }
@@ -330,12 +341,14 @@ class PoisonMessageTest {
     NodeProcess other = stalled == first ? cluster.nodes().getLast() : first;
     Files.writeString(file("only"), Long.toString(stalled.pid()));
 
-    // The leader gets one of the claims.
+    // The sink delays the deliveries of the other nodes, until the leader has the most room.
     for (int n = 0; calls("carriers") == 0; n++) {
-      String recipient = "to" + n + "@d" + n + ".example";
-      submit(other, "carriers", List.of(recipient));
-      Await.until(TIMEOUT, "a claim", () -> calls("carriers") > 0 || arrived.contains(recipient));
+      assertThat(n).as("messages without a claim for the leader").isLessThan(20);
+      submit(other, "carriers", List.of("to-delayed@d" + n + ".example"));
+      int submitted = n + 1;
+      Await.until(TIMEOUT, "a claim", () -> calls("carriers") > 0 || delayed.get() >= submitted);
     }
+    endOfDelay.complete(null);
 
     awaitHealth(stalled, 503);
     assertThat(get(stalled, "/healthz")).contains("virtual threads do not run");
