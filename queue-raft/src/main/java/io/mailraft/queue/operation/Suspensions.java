@@ -108,9 +108,7 @@ public final class Suspensions {
    */
   public boolean suspend(SuspensionTarget target, String author, String reason, long untilMillis)
       throws QueueException {
-    if (find(target).isPresent()) {
-      entries.catchUp(); // Another node can have resumed the target just now.
-    }
+    entries.catchUp(); // Another node can have resumed the target just now.
     if (target.kind() != Kind.ZONE && listedChars() >= LISTED_CHARS_MAX) {
       throw new QueueException(
           Reason.INVALID,
@@ -191,9 +189,7 @@ public final class Suspensions {
    *     applied later
    */
   public boolean resume(SuspensionTarget target) throws QueueException {
-    if (find(target).isEmpty()) {
-      entries.catchUp(); // Another node can have suspended the target just now.
-    }
+    entries.catchUp(); // Another node can have suspended the target just now.
     long now = clock.millis();
     boolean changed =
         entries
