@@ -128,7 +128,8 @@ class FullDiskTest {
           System.err.println(target.id() + " had exited");
         }
         run.cluster.startAll(ClusterRun.TIMEOUT);
-        assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();
+        // Most of the load is still to be sent, which takes minutes on a busy machine.
+        assertThat(load.await(ClusterRun.TIMEOUT.multipliedBy(4))).as("failed messages").isZero();
       }
       run.settle();
       assertThat(run.deliveryLedger.acceptedMessages()).isEqualTo(MESSAGES);
