@@ -1,14 +1,15 @@
 /**
- * gRPC admin API of a node.
+ * Admin API and monitoring of a node.
  *
  * <h2>Purpose</h2>
  *
  * Each gRPC service has a class in this package, like {@code ClusterService} or {@code
  * QueueAdminService}; the service {@code Traffic} is in {@code traffic}. The packages {@code
  * diagnose} and {@code document} implement the larger calls. {@code http} serves all calls as JSON,
- * and {@code console} the web console.
+ * and {@code console} the web console. {@code server} opens the HTTP and admin ports. {@code
+ * metrics}, {@code log} and {@code watchdog} observe the node.
  *
- * <p>{@link io.mailraft.admin.AdminModule} creates and starts the parts of this module.
+ * <p>{@link io.mailraft.admin.AdminModule} creates and starts the parts of the admin API.
  *
  * <h2>Invariants</h2>
  *

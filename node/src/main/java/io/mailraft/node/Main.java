@@ -1,5 +1,6 @@
 package io.mailraft.node;
 
+import io.mailraft.admin.watchdog.StallException;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
@@ -7,8 +8,7 @@ import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Suggestion;
 import io.mailraft.mail.header.MailLibrary;
 import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.node.progress.CrashMarker;
-import io.mailraft.node.progress.StallException;
+import io.mailraft.policy.poison.CrashMarker;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.RemovedNodeException;
 import io.mailraft.queue.recovery.Rejoin;

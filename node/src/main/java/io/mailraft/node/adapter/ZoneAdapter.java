@@ -15,7 +15,7 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.mail.smtp.SmtpReply;
-import io.mailraft.node.progress.DeliveryWork;
+import io.mailraft.policy.poison.DeliveryWork;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.NodeAssignment;

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(ControlFrameLimit.class);
 
-  /** Several frames for each of the {@code HttpServers.STREAMS_PER_CONNECTION} streams. */
+  /** Several frames for each of the {@link OpenResponseLimit#STREAMS_PER_CONNECTION} streams. */
   private static final int WAITING_MAX = 500;
 
   /** Further content waits in its stream, which frees it if the client resets the stream. */

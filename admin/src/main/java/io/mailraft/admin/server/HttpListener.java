@@ -1,0 +1,263 @@
+package io.mailraft.admin.server;
+
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.ClientAddressSource;
+import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ProxiedAddresses;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServerTlsConfig;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.admin.console.ConsoleFiles;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.MetricsConfig;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.ingress.http.HttpAuthenticator;
+import io.mailraft.ingress.http.JsonErrorHandler;
+import io.mailraft.ingress.http.LocalHostGuard;
+import io.mailraft.ingress.http.OriginCheck;
+import io.mailraft.ingress.http.connection.AcceptLimit;
+import io.mailraft.ingress.http.connection.BodyPieces;
+import io.mailraft.ingress.http.connection.ConnectionAdmission;
+import io.mailraft.ingress.http.connection.ControlFrameLimit;
+import io.mailraft.ingress.http.connection.FramingCheck;
+import io.mailraft.ingress.http.connection.HelloTimer;
+import io.mailraft.ingress.http.connection.LingeringClose;
+import io.mailraft.ingress.http.connection.OpenResponseLimit;
+import io.mailraft.ingress.http.connection.ReadTurns;
+import io.mailraft.ingress.http.connection.SharedResponse;
+import io.mailraft.ingress.http.connection.UnreadTimeout;
+import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.security.auth.TlsIdentity;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Server of the HTTP listener: access checks, health checks, metrics, and the registered API calls.
+ * The listener for metrics is the same server without accounts, calls and the web console.
+ */
+final class HttpListener {
+  private static final MediaType METRICS =
+      MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
+
+  private static final String ALIVE = "/healthz";
+  private static final String READY = "/readyz";
+  private static final String SCRAPE = "/metrics";
+
+  /** On shutdown, the server closes after no request has arrived for this time. */
+  private static final Duration QUIET = Duration.ofMillis(50);
+
+  private static final Duration REQUESTS_GRACE = Duration.ofSeconds(3);
+
+  private final HttpConfig config;
+  private final ListenerSecurity security;
+
+  /**
+   * Whether authentication is the only access control, because accounts are required and no allow
+   * list is set. Clients without an account then get only the status of {@code /healthz} and {@code
+   * /readyz}, without reasons.
+   */
+  private final boolean accountsOnly;
+
+  private final boolean metricsOnly;
+
+  /** Creates the listener for metrics. If everyone can reach it, health checks name no reasons. */
+  HttpListener(MetricsConfig metrics) {
+    this.config = new HttpConfig(metrics.listen(), metrics.allow());
+    this.security = ListenerSecurity.NONE;
+    this.accountsOnly = !metrics.listen().isLoopback() && metrics.allow().isEmpty();
+    this.metricsOnly = true;
+  }
+
+  HttpListener(HttpConfig config, ListenerSecurity security) {
+    this.metricsOnly = false;
+    this.config = config;
+    this.security = security;
+    this.accountsOnly = requiresAuthentication() && config.allow().isEmpty();
+  }
+
+  private boolean requiresAuthentication() {
+    return config.auth().required() && security.authenticator().isPresent();
+  }
+
+  /** Returns whether an allow list or required accounts restrict access. */
+  boolean isRestricted() {
+    return requiresAuthentication() || !config.allow().isEmpty();
+  }
+
+  /**
+   * Builds the server without starting it.
+   *
+   * @param health state of the node for health checks
+   * @param routes adds further calls
+   */
+  Server server(
+      PrometheusMeterRegistry metrics, NodeHealth health, Consumer<ServerBuilder> routes) {
+    ServerBuilder server =
+        Server.builder()
+            .meterRegistry(new CompositeMeterRegistry())
+            // Bodies are streamed. The code that reads them enforces the size and time limits.
+            .maxRequestLength(0)
+            .requestTimeoutMillis(0)
+            // Host for HTTP/1.0 requests without a Host field, which some health checks send.
+            .defaultHostname("localhost")
+            .http2MaxStreamsPerConnection(OpenResponseLimit.STREAMS_PER_CONNECTION)
+            .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
+            .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
+            .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
+            .childChannelPipelineCustomizer(HelloTimer::cancelOnClose)
+            .childChannelPipelineCustomizer(new ConnectionAdmission(config)::admit)
+            .childChannelPipelineCustomizer(FramingCheck::addTo)
+            .childChannelPipelineCustomizer(ReadTurns::addTo)
+            .childChannelPipelineCustomizer(BodyPieces::addTo)
+            .childChannelPipelineCustomizer(LingeringClose::addTo)
+            .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
+            .childChannelPipelineCustomizer(
+                pipeline -> UnreadTimeout.addTo(pipeline, UnreadTimeout.INTERVAL))
+            .gracefulShutdownTimeout(QUIET, REQUESTS_GRACE)
+            .disableServerHeader()
+            .blockingTaskExecutor(HttpServers.blockingExecutor("http-"), true)
+            .errorHandler(new JsonErrorHandler())
+            .clientAddressSources(ClientAddressSource.ofHeader(HttpHeaderNames.X_FORWARDED_FOR))
+            .clientAddressTrustedProxyFilter(this::isProxy)
+            .clientAddressMapper(this::clientAddress);
+    bind(server);
+    guard(server);
+    server
+        .service(ALIVE, (context, request) -> liveness(health.stall()))
+        .service(READY, (context, request) -> readiness(context, health))
+        .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS));
+    if (!metricsOnly) {
+      new ConsoleFiles().register(server);
+    }
+    routes.accept(server);
+    return server.build();
+  }
+
+  private void bind(ServerBuilder server) {
+    InetSocketAddress address = config.listen().toSocketAddress();
+    Optional<TlsIdentity> identity = security.identity();
+    if (identity.isEmpty()) {
+      server.http(address);
+      return;
+    }
+    server
+        .https(address)
+        .tlsProvider(
+            identity.get().provider(),
+            ServerTlsConfig.builder()
+                .tlsCustomizer(tls -> tls.protocols(TlsIdentity.PROTOCOLS))
+                .build());
+  }
+
+  /**
+   * The decorator that is added last runs first: limit, Origin, allow list, authentication, Host.
+   */
+  private void guard(ServerBuilder server) {
+    if (metricsOnly) {
+      // Beyond loopback, monitoring systems use host names that the node cannot know.
+      if (config.listen().isLoopback()) {
+        server.decorator(new LocalHostGuard());
+      }
+      server.decorator(new OpenResponseLimit());
+      return;
+    }
+    Set<String> health = Set.of(ALIVE, READY);
+    // If accounts are the only access control, health checks may use any Host: they return a fixed
+    // text.
+    server.decorator(
+        exceptConsole(new LocalHostGuard(config.names(), accountsOnly ? health : Set.of())));
+    Set<String> publicPaths = accountsOnly ? health : Set.of(ALIVE, READY, SCRAPE);
+    security
+        .authenticator()
+        .ifPresent(
+            authenticator ->
+                server.decorator(
+                    exceptConsole(
+                        new HttpAuthenticator(authenticator, config.auth(), publicPaths))));
+    server.decorator(this::checkAllowList);
+    server.decorator(new OriginCheck(config.names()));
+    server.decorator(new OpenResponseLimit());
+  }
+
+  /** Returns a check that does not apply to the files of the web console: they contain no data. */
+  private static DecoratingHttpServiceFunction exceptConsole(DecoratingHttpServiceFunction check) {
+    return (delegate, context, request) ->
+        ConsoleFiles.contains(context.path())
+            ? delegate.serve(context, request)
+            : check.serve(delegate, context, request);
+  }
+
+  private HttpResponse checkAllowList(
+      HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
+    return config.allow().isEmpty() || Cidr.anyContains(config.allow(), context.clientAddress())
+        ? delegate.serve(context, request)
+        : JsonErrorHandler.respond(
+            context.path(),
+            HttpStatus.FORBIDDEN,
+            "address " + context.clientAddress().getHostAddress() + " is not in http.allow");
+  }
+
+  private HttpResponse liveness(Optional<String> stall) {
+    return stall
+        .map(reason -> accountsOnly ? "stalled" : "stalled: " + reason)
+        .map(reason -> HttpServers.text(HttpStatus.SERVICE_UNAVAILABLE, reason))
+        .orElseGet(() -> HttpServers.text(HttpStatus.OK, "alive"));
+  }
+
+  /** A stalled node answers on the event loop, because its other threads may not run. */
+  private HttpResponse readiness(ServiceRequestContext context, NodeHealth health) {
+    Optional<String> stall = health.stall();
+    return stall.isPresent()
+        ? liveness(stall)
+        : respondAsync(context, () -> readiness(health.unready()));
+  }
+
+  private HttpResponse readiness(Optional<String> unready) {
+    return unready
+        .map(reason -> accountsOnly ? "not ready" : reason)
+        .map(reason -> HttpServers.text(HttpStatus.SERVICE_UNAVAILABLE, reason))
+        .orElseGet(() -> HttpServers.text(HttpStatus.OK, "ready"));
+  }
+
+  /** Computes the response on a blocking thread, because it may access the disk. */
+  private static HttpResponse respondAsync(
+      ServiceRequestContext context, Supplier<HttpResponse> response) {
+    return RequestEnd.respondLater(
+        context,
+        CompletableFuture.supplyAsync(response, context.blockingTaskExecutor().withoutContext()));
+  }
+
+  private boolean isProxy(InetAddress address) {
+    return Cidr.anyContains(config.proxies(), address);
+  }
+
+  /**
+   * Returns the client address: the last address of the forwarding chain that is not a configured
+   * proxy. Addresses before it are not trusted, because that client could have written them.
+   */
+  private InetSocketAddress clientAddress(ProxiedAddresses chain) {
+    List<InetSocketAddress> hops = new ArrayList<>(chain.destinationAddresses());
+    hops.addFirst(chain.sourceAddress());
+    return hops.reversed().stream()
+        .filter(hop -> !isProxy(hop.getAddress()))
+        .findFirst()
+        .orElse(chain.sourceAddress());
+  }
+}

@@ -1,0 +1,204 @@
+package io.mailraft.admin.server;
+
+import com.linecorp.armeria.common.CommonPools;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.grpc.ServerServiceDefinition;
+import io.mailraft.config.node.AdminConfig;
+import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.MetricsConfig;
+import io.mailraft.config.value.BindErrors;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.security.auth.ClientConnection;
+import io.mailraft.security.auth.ListenerSecurity;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The HTTP listener, the admin listener and the listener for metrics of a node. */
+public final class HttpServers implements AutoCloseable {
+  /** HTTP/2 limits. They bound what a client can make the server store for one connection. */
+  static final int STREAM_WINDOW_BYTES = 64 << 10;
+
+  static final int CONNECTION_WINDOW_BYTES = 128 << 10;
+
+  /** Threads for blocking responses of one listener. */
+  private static final int BLOCKING_THREADS_MAX = 64;
+
+  private final Map<Channel, ClientConnection> clients = new ConcurrentHashMap<>();
+  private final Server http;
+  private final Server admin;
+  private final Function<MetricsConfig, Server> metricsServers;
+  private volatile Optional<Server> metricsOnly = Optional.empty();
+
+  /**
+   * Binds both listeners.
+   *
+   * @param token token that clients of the admin listener must send
+   * @param health state of the node for health checks
+   * @param security authentication and TLS of the HTTP listener
+   * @param routes adds further calls to the HTTP listener
+   * @throws IOException if an address cannot be bound; the message names it
+   * @throws IllegalArgumentException if a listener beyond loopback has no access control;
+   *     validation of the settings normally reports this earlier, with the line
+   */
+  public HttpServers(
+      HttpConfig httpConfig,
+      AdminConfig adminConfig,
+      List<ServerServiceDefinition> adminServices,
+      AdminToken token,
+      PrometheusMeterRegistry metrics,
+      NodeHealth health,
+      ListenerSecurity security,
+      Consumer<ServerBuilder> routes)
+      throws IOException {
+    HttpListener listener = new HttpListener(httpConfig, security);
+    requireRestricted("HTTP", httpConfig.listen(), listener.isRestricted());
+    requireRestricted("admin", adminConfig.listen(), false);
+    this.http = listener.server(metrics, health, routes.andThen(this::trackClients));
+    this.metricsServers =
+        config -> new HttpListener(config).server(metrics, health, this::trackClients);
+    this.admin = AdminListener.server(adminConfig, adminServices, token, health::unready);
+    try {
+      start(http, httpConfig.listen(), "http.listen");
+      start(admin, adminConfig.listen(), "admin.listen");
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+  }
+
+  /**
+   * Binds the listener for metrics and health checks.
+   *
+   * @throws IOException if the address cannot be bound; the message names it
+   */
+  public void openMetrics(MetricsConfig config) throws IOException {
+    Server server = metricsServers.apply(config);
+    metricsOnly = Optional.of(server);
+    start(server, config.listen(), "metrics.listen");
+  }
+
+  private void trackClients(ServerBuilder server) {
+    server.childChannelPipelineCustomizer(
+        pipeline -> {
+          Channel channel = pipeline.channel();
+          if (channel.remoteAddress() instanceof InetSocketAddress remote) {
+            clients.put(channel, new ClientConnection(remote.getAddress(), () -> abort(pipeline)));
+            channel.closeFuture().addListener(_ -> clients.remove(channel));
+          }
+        });
+  }
+
+  /** Skips the handlers of HTTP/2 and TLS, which would wait until the client reads. */
+  private static void abort(ChannelPipeline pipeline) {
+    ChannelHandlerContext first = pipeline.firstContext();
+    if (first != null) {
+      var _ = first.close();
+    }
+  }
+
+  /** Returns the open connections, except those of the admin listener. */
+  public Stream<ClientConnection> clients() {
+    return clients.values().stream();
+  }
+
+  private static void requireRestricted(String name, HostPort listen, boolean restricted) {
+    if (!listen.isLoopback() && !restricted) {
+      throw new IllegalArgumentException(
+          "the "
+              + name
+              + " listener at "
+              + listen
+              + " is not on loopback and has no access control; use a loopback address, or for HTTP"
+              + " set http.allow or require accounts");
+    }
+  }
+
+  private static void start(Server server, HostPort address, String setting) throws IOException {
+    try {
+      server.start().join();
+    } catch (CompletionException e) {
+      throw BindErrors.describe(address, setting, e.getCause() == null ? e : e.getCause());
+    }
+  }
+
+  /**
+   * Returns an executor of virtual threads for responses that wait for a disk or for other nodes.
+   */
+  static ScheduledExecutorService blockingExecutor(String name) {
+    return Executors.newScheduledThreadPool(
+        BLOCKING_THREADS_MAX, Thread.ofVirtual().name(name, 0).factory());
+  }
+
+  /** Returns the event loops of all listeners, for checks that they run. */
+  public static List<Executor> eventLoops() {
+    List<Executor> all = new ArrayList<>();
+    CommonPools.workerGroup().forEach(all::add);
+    return all;
+  }
+
+  /** Returns a response with one line of plain text. */
+  static HttpResponse text(HttpStatus status, String text) {
+    return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, text + "\n");
+  }
+
+  /** Returns the bound port of the HTTP listener. */
+  public int httpPort() {
+    return port(http);
+  }
+
+  /** Returns the number of open connections of the HTTP listener. */
+  public int connections() {
+    return http.numConnections();
+  }
+
+  /** Returns the bound port of the admin listener. */
+  public int adminPort() {
+    return port(admin);
+  }
+
+  /**
+   * Returns the bound port. {@code Server.activeLocalPort} does not work here: it finds only ports
+   * on loopback or on all addresses.
+   */
+  private static int port(Server server) {
+    return Optional.ofNullable(server.activePort())
+        .map(bound -> bound.localAddress().getPort())
+        .orElseThrow(() -> new IllegalStateException("the listener is not open"));
+  }
+
+  /** Starts to close all listeners. Netty's threads need two seconds without events to end. */
+  public CompletableFuture<Void> closeAsync() {
+    return CompletableFuture.allOf(
+        http.closeAsync(),
+        admin.closeAsync(),
+        metricsOnly
+            .map(Server::closeAsync)
+            .orElseGet(() -> CompletableFuture.completedFuture(null)));
+  }
+
+  @Override
+  public void close() {
+    closeAsync().join();
+  }
+}

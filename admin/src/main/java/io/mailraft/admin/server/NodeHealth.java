@@ -1,0 +1,15 @@
+package io.mailraft.admin.server;
+
+import java.util.Optional;
+
+/** State of a node, as its health checks report it. */
+@FunctionalInterface
+public interface NodeHealth {
+  /** Returns why the node cannot accept mail; empty if it can. May access the disk. */
+  Optional<String> unready();
+
+  /** Returns why the node makes no progress; empty if it does. Called on event loops. */
+  default Optional<String> stall() {
+    return Optional.empty();
+  }
+}
