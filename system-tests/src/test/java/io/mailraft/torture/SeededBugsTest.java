@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 class SeededBugsTest {
   private static final long SEED = 7;
 
-  /** One bug each for lost and changed mail, and for replicas that differ. */
-  private static final String MAIN_BUGS = "NO_FSYNC|CORRUPT_BODY|CLOCK_IN_APPLY";
+  /** One bug each for lost, duplicated and changed mail, and for replicas that differ. */
+  private static final String MAIN_BUGS = "NO_FSYNC|DROP_OUTCOME|CORRUPT_BODY|CLOCK_IN_APPLY";
 
   private static RunResult run(TortureOptions options) throws Exception {
     for (FaultKind fault : options.faults()) {

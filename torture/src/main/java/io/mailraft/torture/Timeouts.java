@@ -26,7 +26,7 @@ public record Timeouts(Duration recovery, Duration ended, Duration stall, Durati
   /** For runs that are expected to find an error. */
   public static final Timeouts SHORT =
       new Timeouts(
-          Duration.ofSeconds(60),
+          Duration.ofMinutes(2),
           Duration.ofMinutes(2),
           Duration.ofSeconds(80),
           Duration.ofSeconds(20));

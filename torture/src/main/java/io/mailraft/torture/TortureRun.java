@@ -1,5 +1,6 @@
 package io.mailraft.torture;
 
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.Check;
@@ -33,6 +34,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
@@ -46,6 +48,7 @@ final class TortureRun {
   /** Shorter timeout after a finding, because possibly no node is left that accepts mail. */
   private static final Duration CLIENTS_MAX_AFTER_FINDING = Duration.ofSeconds(15);
 
+  private static final int DELIVERIES_BEFORE_FAULTS = 100;
   private static final int SESSIONS_PER_NODE = 3;
   private static final long PROBE_SEED_OFFSET = 0x5EED_0000_0000L;
 
@@ -155,6 +158,9 @@ final class TortureRun {
             cluster.smtp(),
             sessions,
             options.rate())) {
+      if (options.seededBug().isPresent()) {
+        awaitDeliveriesByEachNode();
+      }
       runRounds();
       Duration timeout = findings.isEmpty() ? CLIENTS_MAX : CLIENTS_MAX_AFTER_FINDING;
       int unfinished = clients.finish(timeout);
@@ -177,6 +183,24 @@ final class TortureRun {
             cluster.nodes().stream().map(NodeProcess::id).toList(),
             loadStartNanos,
             System.nanoTime());
+  }
+
+  /**
+   * Waits until a seeded bug had its effect on each node. The pause before a fault is not enough:
+   * on a busy machine, a node that has just started delivers almost nothing in this time.
+   */
+  private void awaitDeliveriesByEachNode() throws InterruptedException {
+    try {
+      Await.until(
+          options.timeouts().recovery(),
+          "each node has completed " + DELIVERIES_BEFORE_FAULTS + " deliveries",
+          () ->
+              cluster.nodes().stream()
+                  .filter(NodeProcess::isAlive)
+                  .allMatch(node -> ledger.outcomesBy(node.id()) >= DELIVERIES_BEFORE_FAULTS));
+    } catch (TimeoutException e) {
+      log("the seeded bug may have no effect: " + e.getMessage());
+    }
   }
 
   private void runRounds() throws Exception {

@@ -288,7 +288,7 @@ public final class OutcomeLedger {
   }
 
   /** Returns the number of outcomes that this node caused so far. */
-  synchronized int outcomesBy(String node) {
+  public synchronized int outcomesBy(String node) {
     return outcomesByNode.getOrDefault(node, 0);
   }
 

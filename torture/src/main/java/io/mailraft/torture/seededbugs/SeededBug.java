@@ -49,7 +49,7 @@ public enum SeededBug {
   IGNORE_LEASE(
       "io.mailraft.queue.claim.NodeLease",
       Edit.atStart("alive", code -> code.iconst_1().ireturn())),
-  /** The outcome of about every thirtieth successful delivery is not reported. */
+  /** The outcome of every thirtieth successful delivery is not reported. */
   DROP_OUTCOME(
       "io.mailraft.queue.claim.OutcomeReporter", Edit.atStart("report", Code::dropDelivered)),
   /** One byte of the content is changed in about every eighth chunk. */
@@ -130,7 +130,7 @@ public enum SeededBug {
     private static final ClassDesc RECORD = ClassDesc.of("io.mailraft.api.log.Record");
     private static final ClassDesc OUTCOME = ClassDesc.of("io.mailraft.api.log.Outcome");
     private static final ClassDesc KIND = ClassDesc.of("io.mailraft.api.log.OutcomeKind");
-    private static final ClassDesc BYTES = ClassDesc.of("com.google.protobuf.ByteString");
+    private static final ClassDesc AGENT = ClassDesc.of(SeededBugAgent.class.getName());
     private static final ClassDesc ACCEPTED =
         ClassDesc.of("io.mailraft.queue.raft.ApplyResult").nested("Accepted");
     private static final MethodTypeDesc RETURNS_BOOLEAN =
@@ -177,12 +177,8 @@ public enum SeededBug {
                   .invokevirtual(OUTCOME, "getKind", MethodTypeDesc.of(KIND))
                   .getstatic(KIND, "DELIVERED", KIND)
                   .if_acmpne(block.breakLabel())
-                  .aload(outcome)
-                  .invokevirtual(OUTCOME, "getId", MethodTypeDesc.of(BYTES))
-                  .invokevirtual(BYTES, "hashCode", MethodTypeDesc.of(ConstantDescs.CD_int))
-                  .bipush(31)
-                  .iand()
-                  .ifne(block.breakLabel())
+                  .invokestatic(AGENT, "dropsOutcome", RETURNS_BOOLEAN)
+                  .ifeq(block.breakLabel())
                   .return_());
     }
 
@@ -220,10 +216,7 @@ public enum SeededBug {
     }
 
     static void callAgent(CodeBuilder code, String method) {
-      code.invokestatic(
-          ClassDesc.of(SeededBugAgent.class.getName()),
-          method,
-          MethodTypeDesc.of(ConstantDescs.CD_void));
+      code.invokestatic(AGENT, method, MethodTypeDesc.of(ConstantDescs.CD_void));
     }
   }
 

@@ -27,8 +27,10 @@ public final class SeededBugAgent {
   private static final int EXIT_SEEDED_BUG = 98;
   private static final int ATTEMPTS_MAX = 150;
   private static final int FILES_PER_ATTEMPT = 2;
+  private static final int DELIVERIES_PER_DROP = 30;
   private static final List<FileInputStream> LEAKED = new ArrayList<>();
   private static final AtomicInteger ATTEMPTS = new AtomicInteger();
+  private static final AtomicInteger DELIVERED = new AtomicInteger();
 
   private SeededBugAgent() {}
 
@@ -101,6 +103,14 @@ public final class SeededBugAgent {
     if (ATTEMPTS.incrementAndGet() >= ATTEMPTS_MAX) {
       Runtime.getRuntime().halt(EXIT_SEEDED_BUG);
     }
+  }
+
+  /**
+   * Counts a successful delivery, and returns whether its outcome is dropped. Called by the changed
+   * code of {@link SeededBug#DROP_OUTCOME}.
+   */
+  public static boolean dropsOutcome() {
+    return DELIVERED.incrementAndGet() % DELIVERIES_PER_DROP == 0;
   }
 
   private static final class Transformer implements ClassFileTransformer {
