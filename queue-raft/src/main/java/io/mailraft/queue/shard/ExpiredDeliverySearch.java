@@ -207,7 +207,7 @@ final class ExpiredDeliverySearch {
               .max()
               .getAsLong();
       if (row.getEvents() > row.getAttempts()) {
-        // The timeline contains events other than attempts, perhaps a resume.
+        // The timeline contains events other than attempts, perhaps a release or a retry.
         start = Math.max(start, requeuedMillis(delivery));
       }
       long expires = start + expireAfterMillis;

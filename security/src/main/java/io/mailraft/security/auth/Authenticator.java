@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks credentials. An account of the cluster comes before one of the users file with the same
- * name. The hooks of the cluster document, decide about all other names.
+ * name. The hooks of the cluster document decide about all other names.
  *
  * <p>The limits on password guessing ({@link LoginLimiter}) apply first. If a client sends equal
  * credentials several times in parallel, they are checked once. A successful login is cached for

@@ -13,9 +13,9 @@ import java.util.TreeSet;
  * @param generation lowest generation of its storage ({@link StorageMembership}). It grows each
  *     time that the name joins, so that the storage of an earlier member is not accepted
  * @param replaces joining node: member that is removed when this one is active; empty: none
- * @param keys {@code PeerCertificates.fingerprint(java.security.PublicKey) fingerprints} of the
- *     public keys of its certificates: one, or two during a rotation. Empty if the cluster does not
- *     issue the certificates
+ * @param keys fingerprints ({@code PeerCertificates.fingerprint}) of the public keys of its
+ *     certificates: one, or two during a rotation. Empty if the cluster does not issue the
+ *     certificates
  */
 public record Member(
     String name,
