@@ -14,7 +14,8 @@ jobs:
     container:
       image: debian:12
       # The tests create loop devices and network namespaces, and start a container engine.
-      options: --privileged --init
+      # The engine cannot delegate controllers in a control group that has processes, like the root of a private namespace.
+      options: --privileged --init --cgroupns=host
       volumes: ["/dev:/dev", "/var/lib/docker"]
     steps:
       - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates git
@@ -31,9 +32,12 @@ jobs:
           init-shell: none
       - run: ${{ inputs.command }}
         env:
+          # The image sets no locale. Without one, Java cannot pass names and arguments that are not ASCII.
+          LANG: C.UTF-8
           # An engine inside of this container, because the tests cannot reach the networks of the runner's engine.
           DOCKER_HOST: unix:///run/mailraft-docker.sock
-      - if: failure()
+      # A job that exceeds its time is cancelled.
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
           name: reports-and-logs
