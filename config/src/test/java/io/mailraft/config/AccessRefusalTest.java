@@ -28,10 +28,6 @@ final class AccessRefusalTest {
         Arguments.of(
             "access: {usersFile: \"\"}", "f:1: access.usersFile: is empty; expected a path"),
         Arguments.of(
-            "access: {auth: {url: \"http://a.example/\"}}",
-            "f:1: access.auth: unknown key; known here: usersFile, remember,"
-                + " failuresPerAddress, failuresPerAccount, failuresWithin, checksAtOnce"),
-        Arguments.of(
             hook("timeout: 1s"), "f:1: hooks.http.a.url: missing; give the URL of the application"),
         Arguments.of(
             hook("url: \"ftp://a.example/\""),

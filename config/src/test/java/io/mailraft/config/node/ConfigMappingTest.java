@@ -275,7 +275,7 @@ final class ConfigMappingTest {
   }
 
   @Test
-  void the_example_of_the_issue_is_taken() throws ConfigException {
+  void settings_with_one_line_for_each_section_are_read() throws ConfigException {
     MailraftConfig config =
         ConfigLoader.parse(
             """

@@ -100,7 +100,7 @@ class HostLimitTest {
     "DOT,552 Too many recipients,false",
     "DOT,421 Too many recipients,true"
   })
-  void a_limit_that_is_named_late_or_with_the_end_of_the_connection_loses_nobody(
+  void all_recipients_get_mail_if_a_limit_is_reported_late_or_ends_the_connection(
       SessionStage stage, String reply, boolean closes) throws Exception {
     deliversAll(
         limitingRecipients(
@@ -108,7 +108,7 @@ class HostLimitTest {
   }
 
   @Test
-  void too_many_errors_after_too_many_recipients_loses_nobody() throws Exception {
+  void all_recipients_get_mail_after_too_many_recipients_and_errors() throws Exception {
     SinkScript script =
         point -> {
           if (point.stage() == SessionStage.MAIL) {

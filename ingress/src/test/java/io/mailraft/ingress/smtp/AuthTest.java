@@ -219,7 +219,7 @@ class AuthTest {
   }
 
   @Test
-  void overlong_lines_are_refused_and_passed_over() throws Exception {
+  void overlong_lines_are_refused_and_skipped() throws Exception {
     Listener listener = listener();
     RawClient client = listener.greeted();
     client.ask("AUTH PLAIN " + "A".repeat(CommandReader.AUTH_BYTES_MAX), "500 5.5.2 ");
@@ -305,7 +305,7 @@ class AuthTest {
   }
 
   @Test
-  void an_application_that_cannot_tell_is_a_reason_to_come_again() throws Exception {
+  void a_login_is_deferred_if_the_application_does_not_answer() throws Exception {
     HookServer server = run.server(HookServer.status(200));
     server.answer(server.never());
     Listener listener = run.withHook(server, Duration.ofMillis(300)).listen(REQUIRED);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class BoundHookTest {
   @Test
-  void i13_a_computation_that_never_ends_is_not_passed_over_like_an_error() {
+  void i13_a_computation_that_never_ends_is_not_skipped_like_an_error() {
     BoundHook hook =
         new BoundHook(
             "endless",
