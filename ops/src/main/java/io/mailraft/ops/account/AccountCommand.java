@@ -343,6 +343,9 @@ public final class AccountCommand extends AdminCommand {
           out.println(
               "Remove access.usersFile from the settings of all nodes now. Until then, an account that you"
                   + " remove from the cluster still exists in the file.");
+          out.println(
+              "In the same change, set auth: { required: true } in each listener beyond loopback or"
+                  + " behind a proxy. Without the file, they admit the networks in allow without a login.");
         });
     return 0;
   }
