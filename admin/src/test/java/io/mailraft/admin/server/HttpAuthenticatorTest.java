@@ -232,6 +232,23 @@ class HttpAuthenticatorTest {
   }
 
   @Test
+  void i12_a_hook_for_logins_makes_accounts_required_unless_the_settings_decide() throws Exception {
+    ListenerAuth undecided = new ListenerAuth(false, true, true, true);
+    AccessConfig access = AccessFixtures.access(Optional.empty());
+    assertThat(get(servers(access, undecided, Optional.empty()), "/who").body())
+        .isEqualTo("nobody");
+
+    HookServer application = new HookServer(HookServer.status(200));
+    open.push(application);
+    checkLoginsBy(application);
+    HttpServers servers = servers(access, undecided, Optional.empty());
+    assertThat(get(servers, "/who").statusCode()).isEqualTo(401);
+    assertThat(get(servers, "/who", "Authorization", basic("ann", "x")).body()).isEqualTo("ann");
+    assertThat(get(servers(access, ListenerAuth.OPTIONAL, Optional.empty()), "/who").body())
+        .isEqualTo("nobody");
+  }
+
+  @Test
   void optional_credentials_are_checked_if_present() throws Exception {
     HttpServers servers = servers(users(), ListenerAuth.OPTIONAL, Optional.empty());
     assertThat(get(servers, "/who").body()).isEqualTo("nobody");

@@ -71,9 +71,11 @@ public final class AccessReader {
       boolean tls,
       boolean accounts) {
     YamlSection section = listener.section("auth");
+    boolean required = section.flag("required", accounts && !local);
     ListenerAuth auth =
         new ListenerAuth(
-            section.flag("required", accounts && !local),
+            required,
+            !required && !local && !section.has("required"),
             section.flag("allowPlaintext", plaintext),
             section.flag("anyDomain", true));
     section.end();

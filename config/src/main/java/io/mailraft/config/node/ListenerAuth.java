@@ -5,16 +5,19 @@ package io.mailraft.config.node;
  *
  * @param required whether clients must authenticate before they submit mail; by default true beyond
  *     loopback if a users file is set
+ * @param requiredWithHook whether clients must authenticate while a hook checks logins; true beyond
+ *     loopback if {@code required} is not set
  * @param allowPlaintext whether passwords are accepted without TLS; by default on loopback only
  * @param anyDomain whether clients without an account can use sender domains that are reserved for
  *     accounts
  */
-public record ListenerAuth(boolean required, boolean allowPlaintext, boolean anyDomain) {
+public record ListenerAuth(
+    boolean required, boolean requiredWithHook, boolean allowPlaintext, boolean anyDomain) {
   /** Authentication is optional and allowed without TLS. */
   public static final ListenerAuth OPTIONAL = new ListenerAuth(false, true);
 
   /** Creates settings that trust clients without an account with all sender domains. */
   public ListenerAuth(boolean required, boolean allowPlaintext) {
-    this(required, allowPlaintext, true);
+    this(required, false, allowPlaintext, true);
   }
 }

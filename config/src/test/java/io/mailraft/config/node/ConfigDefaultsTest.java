@@ -104,6 +104,25 @@ final class ConfigDefaultsTest {
   }
 
   @Test
+  void beyond_loopback_a_hook_for_logins_requires_accounts_unless_the_settings_decide()
+      throws ConfigException {
+    MailraftConfig config =
+        ConfigLoader.parse(
+            """
+            smtp:
+              - { name: far, listen: "0.0.0.0:25", allow: [192.0.2.0/24] }
+              - { name: open, listen: "0.0.0.0:26", allow: [192.0.2.0/24], auth: { required: false } }
+              - { name: near, listen: "127.0.0.1:27" }
+            http: { listen: "127.0.0.1:8080", allow: [192.0.2.0/24], proxies: [127.0.0.1] }
+            """,
+            "f");
+    assertThat(config.smtp())
+        .map(listener -> listener.auth().requiredWithHook())
+        .containsExactly(true, false, false);
+    assertThat(config.http().auth().requiredWithHook()).isTrue();
+  }
+
+  @Test
   void on_loopback_http_trusts_nobody_who_must_say_who_he_is_or_comes_by_a_proxy()
       throws ConfigException {
     for (String more : List.of("auth: { required: true }", "proxies: [127.0.0.1]")) {

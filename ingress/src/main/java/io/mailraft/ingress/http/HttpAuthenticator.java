@@ -101,7 +101,7 @@ public final class HttpAuthenticator implements DecoratingHttpServiceFunction {
 
   private HttpResponse withoutAccount(
       HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
-    return auth.required() && !context.path().equals(SessionCalls.PATH)
+    return authenticator.isRequiredBy(auth) && !context.path().equals(SessionCalls.PATH)
         ? unauthorized(context)
         : delegate.serve(context, request);
   }

@@ -40,6 +40,29 @@ record ListenerContext(
         .isPresent();
   }
 
+  /** Returns whether clients must authenticate now. */
+  boolean requiresAccount() {
+    return security
+        .authenticator()
+        .map(authenticator -> authenticator.isRequiredBy(config.auth()))
+        .orElse(config.auth().required());
+  }
+
+  /**
+   * Returns the reply to a client without the required account. Logs the reason if it is a hook,
+   * which the settings of the node do not show.
+   */
+  Reply refuseWithoutAccount(InetAddress client) {
+    if (config.auth().requiredWithHook() && refusalLines.admit()) {
+      LOG.warn(
+          "client without an account refused, because a hook checks logins; set auth.required of"
+              + " the listener to true or false listener={} client={}",
+          config.name(),
+          client.getHostAddress());
+    }
+    return Reply.NEEDS_AUTH;
+  }
+
   /** Logs and counts the refusal of a client. Returns the reply to it. */
   Reply refuse(InetAddress client, Refusal reason) {
     events.sessionRefused(reason);

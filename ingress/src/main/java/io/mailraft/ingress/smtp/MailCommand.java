@@ -32,8 +32,8 @@ final class MailCommand extends SmtpCommand {
       session.refuse(Reply.NOT_ALLOWED);
       return;
     }
-    if (session.listenerContext().config().auth().required() && session.account().isEmpty()) {
-      session.refuse(Reply.NEEDS_AUTH);
+    if (session.account().isEmpty() && session.listenerContext().requiresAccount()) {
+      session.refuse(session.listenerContext().refuseWithoutAccount(session.client()));
       return;
     }
     if (!session.isAccountCurrent()) {

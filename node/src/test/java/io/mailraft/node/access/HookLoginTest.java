@@ -8,12 +8,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.api.admin.Role;
+import io.mailraft.node.rig.HookedNode;
 import io.mailraft.node.rig.SigningNode;
 import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -22,10 +30,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Limits of logins that the operator's application accepts. */
+/** Logins that hooks check: their limits, and the listeners that require them. */
 @Tag("slow")
 class HookLoginTest {
   private static final String TO = "ada@example.net";
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String LOGIN =
+      "AUTH PLAIN " + Base64.getEncoder().encodeToString("\0ann\0secret".getBytes(UTF_8));
+
+  /** Keys that give a listener on loopback the defaults of one beyond it. */
+  private static final String BEHIND_PROXY =
+      "allow: [127.0.0.1], xclient: [192.0.2.1], auth: { allowPlaintext: true }";
 
   /** Answers of the HTTP hook by user. */
   private static final Map<String, String> ANSWERS =
@@ -122,6 +137,68 @@ class HookLoginTest {
         assertThat(session.command("MAIL FROM:<ceo@a.example>").code()).isEqualTo(421);
       }
       assertThat(send(node, "anna", "a.example").code()).as("a cached login").isEqualTo(550);
+    }
+  }
+
+  private static int mailFrom(HookedNode node, int listener) {
+    try (SmtpClientSession session = node.connect(listener)) {
+      return session.command("MAIL FROM:<ann@example.com>").code();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void i12_a_listener_behind_a_proxy_requires_accounts_while_a_hook_checks_logins()
+      throws Exception {
+    String hooks =
+        "hooks: { http: { app: { url: 'http://127.0.0.1:%d/zonemta', events: [auth], format: zonemta } } }\n"
+            .formatted(application.getAddress().getPort());
+    try (HookedNode node = new HookedNode(directory, hooks, BEHIND_PROXY)) {
+      assertThat(mailFrom(node, 0)).as("on loopback").isEqualTo(250);
+      assertThat(mailFrom(node, 1)).isEqualTo(530);
+      try (SmtpClientSession session = node.connect(1)) {
+        assertThat(session.command(LOGIN).code()).isEqualTo(235);
+        assertThat(session.command("MAIL FROM:<ann@example.com>").code()).isEqualTo(250);
+      }
+
+      node.apply("");
+      Await.until(TIMEOUT, "mail without an account", () -> mailFrom(node, 1) == 250);
+      try (SmtpClientSession earlier = node.connect(1)) {
+        node.apply(hooks);
+        Await.until(TIMEOUT, "the hook", () -> mailFrom(node, 1) == 530);
+        assertThat(earlier.command("MAIL FROM:<ann@example.com>").code()).isEqualTo(530);
+      }
+    }
+  }
+
+  private static void assertLoginsAreUnavailable(HookedNode node) throws Exception {
+    try (SmtpClientSession session = node.connect(1)) {
+      assertThat(session.command(LOGIN).code()).isEqualTo(454);
+    }
+    HttpRequest.Builder counters =
+        HttpRequest.newBuilder(URI.create(node.http() + "/counter/domain/example.net"));
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      assertThat(client.send(counters.build(), BodyHandlers.ofString()).body())
+          .as("a client without an account")
+          .contains("include messages of accounts");
+      counters.header("Authorization", "Bearer ann.secret");
+      assertThat(client.send(counters.build(), BodyHandlers.discarding()).statusCode())
+          .isEqualTo(503);
+    }
+  }
+
+  @Test
+  void i12_a_plugin_that_has_not_started_counts_as_an_unavailable_hook_for_logins()
+      throws Exception {
+    try (HookedNode node =
+        new HookedNode(directory, "hooks: { plugins: { missing: {} } }\n", BEHIND_PROXY)) {
+      assertLoginsAreUnavailable(node);
+      assertThat(mailFrom(node, 1)).as("the plugin may have other events only").isEqualTo(451);
+
+      node.apply("hooks: { plugins: { missing: { onError: continue } } }\n");
+      Await.until(TIMEOUT, "mail without the plugin", () -> mailFrom(node, 1) == 250);
+      assertLoginsAreUnavailable(node);
     }
   }
 

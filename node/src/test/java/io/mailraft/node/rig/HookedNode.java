@@ -50,6 +50,13 @@ public final class HookedNode implements AutoCloseable {
    * @param hooks section {@code hooks} of the cluster document
    */
   public HookedNode(Path directory, String hooks) throws Exception {
+    this(directory, hooks, "");
+  }
+
+  /**
+   * @param secondListener further keys of the second SMTP listener, separated by commas
+   */
+  public HookedNode(Path directory, String hooks, String secondListener) throws Exception {
     sink =
         SmtpSink.start(
             SmtpSink.Options.of(
@@ -63,7 +70,7 @@ public final class HookedNode implements AutoCloseable {
         cluster: { peers: { n1: "127.0.0.1:%d" } }
         smtp:
           - { name: first, listen: "127.0.0.1:%d" }
-          - { name: second, listen: "127.0.0.1:%d" }
+          - { name: second, listen: "127.0.0.1:%d", %s }
         http: { listen: "127.0.0.1:%d" }
         admin: { listen: "127.0.0.1:%d" }
         dns: { servers: ["127.0.0.1:9"] }
@@ -73,6 +80,7 @@ public final class HookedNode implements AutoCloseable {
                     ports.get(0),
                     ports.get(1),
                     ports.get(2),
+                    secondListener,
                     ports.get(3),
                     ports.get(4))
             + document(hooks));

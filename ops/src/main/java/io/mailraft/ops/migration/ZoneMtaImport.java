@@ -84,6 +84,9 @@ public final class ZoneMtaImport {
       keys.number(path, "maxRecipients").ifPresent(count -> listener.put("maxRecipients", count));
       if (keys.flag(path, "authentication", false)) {
         listener.put("auth", Map.of("required", true));
+      } else if (keys.names("plugins").contains(ZoneMtaPlugins.HTTP_AUTH)) {
+        // Otherwise the hook would make the listener require accounts.
+        listener.put("auth", Map.of("required", false));
       }
       boolean implicit = keys.flag(path, "secure", false);
       if (keys.flag(path, "starttls", false) || implicit) {

@@ -8,6 +8,8 @@ import java.util.Optional;
 
 /** Import of the plugins of ZoneMTA that are parts of Mailraft. */
 final class ZoneMtaPlugins {
+  static final String HTTP_AUTH = "core/http-auth";
+
   private final ZoneMtaKeys keys;
   private final ImportedSettings result;
 
@@ -24,7 +26,7 @@ final class ZoneMtaPlugins {
         continue;
       }
       switch (name) {
-        case "core/http-auth" -> hook(path, "http-auth", "auth");
+        case HTTP_AUTH -> hook(path, "http-auth", "auth");
         case "core/http-config" -> hook(path, "http-config", "sender");
         case "core/http-bounce" -> webhook(path);
         case "core/email-bounce" -> notifications(path);

@@ -132,6 +132,7 @@ final class ZoneMtaImportTest {
     MailraftConfig node =
         ConfigLoader.load(new ConfigSources(Optional.of(file), Map.of())).config();
     assertThat(node.smtp()).hasSize(1);
+    assertThat(imported.nodeYaml()).as("the hook locks nobody out").contains("required: false");
     assertThat(node.http().listen()).hasToString("127.0.0.1:12080");
   }
 

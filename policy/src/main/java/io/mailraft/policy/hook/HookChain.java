@@ -15,6 +15,7 @@ import io.mailraft.plugin.OutcomeHook;
 import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
+import io.mailraft.policy.hook.plugin.UnavailablePlugin;
 import io.mailraft.security.account.Credentials;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -130,14 +132,25 @@ public final class HookChain implements AutoCloseable {
     return !connect.isEmpty();
   }
 
-  /** Returns whether hooks check logins. */
+  /** Returns whether hooks check logins, or a plugin that has not started may do so. */
   public boolean hasAuthenticationHooks() {
     return !authentication.isEmpty();
   }
 
+  /** Returns whether a hook that has started checks logins. */
+  boolean hasRunningAuthenticationHook() {
+    return runningAuthenticationHooks().findAny().isPresent();
+  }
+
+  private Stream<Object> runningAuthenticationHooks() {
+    return authentication.stream()
+        .map(BoundHook::hook)
+        .filter(hook -> !(hook instanceof UnavailablePlugin.Logins));
+  }
+
   /** Returns whether a hook gets a token {@code NAME.PASSWORD} as a name and its password. */
   boolean splitsTokens() {
-    return authentication.stream().anyMatch(bound -> bound.hook() instanceof AuthenticationHook);
+    return runningAuthenticationHooks().anyMatch(AuthenticationHook.class::isInstance);
   }
 
   /** Returns whether hooks decide about senders. */
@@ -224,17 +237,22 @@ public final class HookChain implements AutoCloseable {
   /**
    * Calls the hooks for a login, until one of them knows the user.
    *
-   * @throws HookException if a hook is unavailable
+   * @throws HookException if a hook with {@code onError: defer} has failed, or all hooks have
    */
   LoginResult authenticate(Client client, Credentials credentials) throws HookException {
+    int failures = 0;
     for (BoundHook bound : authentication) {
-      LoginResult result =
-          bound
-              .call(client.listener(), () -> login(bound.hook(), client, credentials))
-              .orElse(LoginResult.UNKNOWN);
-      if (!(result instanceof LoginResult.Unknown)) {
-        return result;
+      Optional<LoginResult> result =
+          bound.call(client.listener(), () -> login(bound.hook(), client, credentials));
+      if (result.isEmpty()) {
+        failures++;
+      } else if (!(result.get() instanceof LoginResult.Unknown)) {
+        return result.get();
       }
+    }
+    // If one hook has checked the password, the login must count as failed, to limit guessing.
+    if (failures > 0 && failures == authentication.size()) {
+      throw HookException.unavailable();
     }
     return LoginResult.UNKNOWN;
   }

@@ -39,6 +39,13 @@ public record HookLogins(Supplier<HookChain> hooks, BooleanSupplier loaded)
   }
 
   @Override
+  public boolean hasRunningHook() {
+    try (HookChain chain = hooks.get()) {
+      return chain.hasRunningAuthenticationHook();
+    }
+  }
+
+  @Override
   public boolean splitsTokens() {
     try (HookChain chain = hooks.get()) {
       return chain.splitsTokens();

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -167,8 +168,7 @@ public final class Hooks implements AutoCloseable {
           // Without the hooks, no mail may pass.
           chain =
               new HookChain(
-                  List.of(unavailable("hooks", problems.getFirst(), OnError.DEFER)),
-                  Optional.of(spool));
+                  unavailable("hooks", problems.getFirst(), OnError.DEFER), Optional.of(spool));
           firstApplied.complete(null);
         }
       }
@@ -190,7 +190,7 @@ public final class Hooks implements AutoCloseable {
           reuse(
               new Source(plugin, files.stamp(plugin.name())),
               next,
-              () -> List.of(start(plugin, unavailable))));
+              () -> start(plugin, unavailable)));
     }
     for (ScriptConfig script : document.hooks().scripts()) {
       own.addAll(reuse(new Source(script, ""), next, () -> compile(script, unavailable)));
@@ -272,17 +272,18 @@ public final class Hooks implements AutoCloseable {
         metrics);
   }
 
-  private BoundHook start(PluginConfig config, List<String> unavailable) {
+  private List<BoundHook> start(PluginConfig config, List<String> unavailable) {
     try {
       RunningPlugin plugin = RunningPlugin.start(node, config, files.jars(config.name()), secrets);
       LOG.info("plugin started name={}", config.name());
-      return new BoundHook(
-          config.name(),
-          plugin.plugin(),
-          Optional.of(new HookRunner(config.name(), config.limits(), plugin.classes())),
-          config.limits().onError(),
-          plugin,
-          metrics);
+      return List.of(
+          new BoundHook(
+              config.name(),
+              plugin.plugin(),
+              Optional.of(new HookRunner(config.name(), config.limits(), plugin.classes())),
+              config.limits().onError(),
+              plugin,
+              metrics));
     } catch (IOException | RuntimeException e) {
       String reason = "plugin " + config.name() + ": " + e.getMessage();
       if (!problems.contains(reason)) {
@@ -293,9 +294,10 @@ public final class Hooks implements AutoCloseable {
     }
   }
 
-  private BoundHook unavailable(String name, String reason, OnError onError) {
-    return new BoundHook(
-        name, new UnavailablePlugin(reason), Optional.empty(), onError, () -> {}, metrics);
+  private List<BoundHook> unavailable(String name, String reason, OnError onError) {
+    return Stream.of(new UnavailablePlugin(reason), new UnavailablePlugin.Logins(reason))
+        .map(hook -> new BoundHook(name, hook, Optional.empty(), onError, () -> {}, metrics))
+        .toList();
   }
 
   private void addBuiltIn(BuiltInHook.Phase phase, List<BuiltInHook> from, List<BoundHook> to) {

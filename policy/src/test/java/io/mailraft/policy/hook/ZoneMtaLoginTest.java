@@ -437,6 +437,28 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
         .noneMatch(line -> line.contains("s3cret"));
   }
 
+  private AuthResult loginWithOnErrorContinue(AuthenticationHook... hooks) throws Exception {
+    HookLimits limits = new HookLimits(TIMEOUT, 1, HookLimits.OnError.CONTINUE);
+    HookLogins logins =
+        new HookLogins(
+            TestChain.of(new Spool(directory, 0, 1 << 20), limits, (Object[]) hooks), () -> true);
+    return ask(
+        authenticator(AccessFixtures.access(Optional.empty()), logins), new Token("ann.x"), HERE);
+  }
+
+  @Test
+  void on_error_continue_rejects_a_login_only_if_a_hook_has_checked_it() throws Exception {
+    AuthenticationHook down =
+        (_, _, _) -> {
+          throw new IOException("down");
+        };
+    assertThat(loginWithOnErrorContinue(down, down)).isEqualTo(new AuthResult.Unavailable());
+    assertThat(loginWithOnErrorContinue(down, (_, user, _) -> LoginResult.accept(user)))
+        .isEqualTo(admitted("ann"));
+    assertThat(loginWithOnErrorContinue(down, (_, _, _) -> LoginResult.UNKNOWN))
+        .isEqualTo(new AuthResult.Denied());
+  }
+
   @Test
   void hooks_of_other_formats_get_a_token_as_name_and_password() throws Exception {
     AuthenticationHook plugin =

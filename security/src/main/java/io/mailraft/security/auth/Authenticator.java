@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ApiKey;
@@ -151,6 +152,14 @@ public final class Authenticator implements AutoCloseable {
   /** Returns whether a users file is set, or a hook checks logins. */
   public boolean hasExternalAccounts() {
     return users.isPresent() || plugins.exist();
+  }
+
+  /**
+   * Returns whether the clients of a listener must authenticate now. A plugin that has not started
+   * may have nothing to do with logins, so its {@code onError} decides about their mail instead.
+   */
+  public boolean isRequiredBy(ListenerAuth listener) {
+    return listener.required() || (listener.requiredWithHook() && plugins.hasRunningHook());
   }
 
   /** Returns the domains that accounts have; empty before the accounts have been read. */

@@ -20,6 +20,11 @@ public interface PluginLogins {
         }
 
         @Override
+        public boolean hasRunningHook() {
+          return false;
+        }
+
+        @Override
         public boolean splitsTokens() {
           return false;
         }
@@ -36,8 +41,14 @@ public interface PluginLogins {
    */
   boolean isReady();
 
-  /** Returns whether hooks check logins now. */
+  /**
+   * Returns whether hooks check logins now. A plugin that has not started counts, because its
+   * events are unknown.
+   */
   boolean exist();
+
+  /** Like {@link #exist}, but plugins that have not started do not count. */
+  boolean hasRunningHook();
 
   /**
    * Returns whether a hook checks a token as {@link Credentials#asPassword a name and its

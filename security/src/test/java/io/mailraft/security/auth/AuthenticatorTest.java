@@ -208,6 +208,11 @@ class AuthenticatorTest extends AuthenticatorCase {
           }
 
           @Override
+          public boolean hasRunningHook() {
+            return true;
+          }
+
+          @Override
           public boolean splitsTokens() {
             return true;
           }

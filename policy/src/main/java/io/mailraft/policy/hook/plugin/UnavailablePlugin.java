@@ -1,9 +1,11 @@
 package io.mailraft.policy.hook.plugin;
 
 import io.mailraft.plugin.AttemptHook;
+import io.mailraft.plugin.AuthenticationHook;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryAttempt;
+import io.mailraft.plugin.LoginResult;
 import io.mailraft.plugin.SenderHook;
 import java.io.IOException;
 
@@ -14,6 +16,18 @@ import java.io.IOException;
  * @param reason why the plugin is unavailable
  */
 public record UnavailablePlugin(String reason) implements SenderHook, AttemptHook {
+  /**
+   * Replacement of the hook for logins that the plugin may have. Without it, the node would reject
+   * correct passwords, or ignore them and treat their clients as ones without an account.
+   */
+  public record Logins(String reason) implements AuthenticationHook {
+    @Override
+    public LoginResult authenticate(Client client, String user, String password)
+        throws IOException {
+      throw new IOException(reason);
+    }
+  }
+
   @Override
   public Decision sender(Client client, String sender) throws IOException {
     throw new IOException(reason);
