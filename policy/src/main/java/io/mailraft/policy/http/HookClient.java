@@ -8,6 +8,7 @@ import io.mailraft.delivery.tls.ChainLimits;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
@@ -119,6 +120,11 @@ public final class HookClient implements AutoCloseable {
     try {
       return send(request.build()).get();
     } catch (ExecutionException e) {
+      if (e.getCause() instanceof ConnectException) {
+        // The exception of the JDK has no message. Path and query of the URL can be secret.
+        String port = url.getPort() < 0 ? "" : ":" + url.getPort();
+        throw new IOException("cannot connect to " + url.getHost() + port, e);
+      }
       throw new IOException(String.valueOf(e.getCause()), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

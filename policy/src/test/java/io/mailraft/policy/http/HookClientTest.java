@@ -15,6 +15,17 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 final class HookClientTest {
   @Test
+  void a_failed_connection_names_the_server_but_not_the_rest_of_the_url() {
+    // The port of the discard service, which is privileged, so that no other test listens on it.
+    URI url = URI.create("http://127.0.0.1:9/auth?key=s3cret");
+    HttpHookConfig config = HookServer.zoneMta(url.toString(), Duration.ofSeconds(60));
+    try (HookClient client = new HookClient(config, _ -> Optional.empty())) {
+      assertThatThrownBy(() -> client.call(HttpRequest.newBuilder(url)))
+          .hasMessage("cannot connect to 127.0.0.1:9");
+    }
+  }
+
+  @Test
   void i13_certificates_with_very_many_paths_are_refused() throws Exception {
     TestAuthority.Server server =
         TestAuthority.create("unknown").issueThrough(2, 3, 0, "localhost");
