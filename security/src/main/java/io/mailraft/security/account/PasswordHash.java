@@ -89,7 +89,7 @@ public sealed interface PasswordHash {
       return new Bcrypt(text);
     }
     throw new IllegalArgumentException(
-        "unknown password hash; expected $argon2id$v=19$... or $2y$...");
+        "unknown password hash; expected $argon2id$v=19$... or $2y$..., as \"htpasswd -B\" writes");
   }
 
   /** Returns a new Argon2id hash of a password. */
