@@ -22,6 +22,7 @@ final class ChangeMessageRpc {
   private final MessageOperations operations;
   private final ChangeMessageResponse.Builder answer = ChangeMessageResponse.newBuilder();
   private long held;
+  private long scheduled;
 
   /** Creates the handler of one request. */
   ChangeMessageRpc(MessageOperations operations) {
@@ -48,20 +49,19 @@ final class ChangeMessageRpc {
     LOG.info(
         "deliveries changed message={} deliveries={} action=\"{}\"",
         id,
-        answer.getChanged() + answer.getUnchanged(),
+        answer.getChanged() + answer.getPending() + answer.getUnchanged(),
         reason);
-    return answer.setId(id.toString()).setNotice(Operation.heldNotice(held)).build();
+    return answer.setId(id.toString()).setNotice(Operation.retryNotice(held, scheduled)).build();
   }
 
   private void add(MessageOperations.Changed changed) {
-    if (changed.result() == MessageOperations.Result.DONE) {
-      answer.setChanged(answer.getChanged() + 1);
-    } else {
-      answer.setUnchanged(answer.getUnchanged() + 1);
+    switch (changed.result()) {
+      case DONE -> answer.setChanged(answer.getChanged() + 1);
+      case PENDING -> answer.setPending(answer.getPending() + 1);
+      default -> answer.setUnchanged(answer.getUnchanged() + 1);
     }
-    if (changed.result() == MessageOperations.Result.HELD) {
-      held++;
-    }
+    held += changed.result() == MessageOperations.Result.HELD ? 1 : 0;
+    scheduled += changed.result() == MessageOperations.Result.SCHEDULED ? 1 : 0;
     if (answer.getDeliveriesCount() < LISTED_MAX) {
       answer.addDeliveries(
           ChangedDelivery.newBuilder()

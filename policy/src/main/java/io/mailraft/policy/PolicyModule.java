@@ -22,6 +22,7 @@ import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.security.SecurityModule;
@@ -121,10 +122,15 @@ public final class PolicyModule implements AutoCloseable {
         .orElse(SuppressionSettings.NONE);
   }
 
-  private void applyAfterClaim(Claim claim, Operation action, String reason) throws QueueException {
-    queue
-        .operations(OwnerFilter.ALL)
-        .applyAfterClaim(action, MessageId.parse(claim.messageId()), claim.seq(), reason);
+  private void applyAfterClaim(Claim claim, Operation operation, String reason)
+      throws QueueException {
+    var _ =
+        queue
+            .operations(OwnerFilter.ALL)
+            .apply(
+                new OperationRequest(operation, reason),
+                MessageId.parse(claim.messageId()),
+                claim.seq());
   }
 
   /** Returns the sources of this node in the pool of a zone. */

@@ -14,6 +14,8 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.queue.selection.SelectionList;
@@ -23,18 +25,20 @@ import io.mailraft.queue.shard.row.SubjectWords;
 import io.mailraft.queue.submit.Upload;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Operations on selections, and lists of selected deliveries, on one node with two shards. */
+/** Operations on selections and on claims, and lists of deliveries, on one node with two shards. */
 @Tag("slow")
 class SelectionOperationsTest {
   private static QueueCluster cluster;
@@ -185,6 +189,107 @@ class SelectionOperationsTest {
     assertThatThrownBy(() -> operations.stop(ready.getId()))
         .isInstanceOf(QueueException.class)
         .hasMessageContaining("is done");
+  }
+
+  /** Applies an operation to one delivery. Returns the name of the result. */
+  private static String apply(Operation operation, String zone, MessageId id, int seq)
+      throws Exception {
+    OperationRequest request = new OperationRequest(operation, "a test", zone, "", false);
+    return queue.operations().apply(request, id, seq).getFirst().result().name();
+  }
+
+  /** Submits a message, and waits until the attempts of its deliveries are in progress. */
+  private static MessageId attempt(String tag, int recipients) throws Exception {
+    cluster.sink("n1").manner(Sink.Manner.ATTEMPT);
+    MessageId id = submit(tag, QueueCluster.ZONE, recipients);
+    QueueCluster.await(
+        "claims",
+        () ->
+            queue.browser().deliveries(id, 1, recipients).stream()
+                .allMatch(ListedDelivery::claimed));
+    return id;
+  }
+
+  /** Ends the attempts of a message. Returns its deliveries after that. */
+  private static List<StoredDelivery> endAttempts(MessageId id, Sink.Manner manner) {
+    cluster.sink("n1").manner(manner);
+    QueueCluster.await(
+        "end of the attempts",
+        () -> deliveries(id).stream().allMatch(row -> row.getAttempts() > 0));
+    return deliveries(id);
+  }
+
+  @AfterEach
+  void holdClaims() {
+    cluster.sink("n1").manner(Sink.Manner.HOLD);
+  }
+
+  @Test
+  void i10_an_operation_on_one_message_applies_after_an_attempt() throws Exception {
+    MessageId id = attempt("attempted", 5);
+
+    assertThat(apply(Operation.CANCEL, "", id, 1)).isEqualTo("PENDING");
+    assertThat(apply(Operation.HOLD, "", id, 1)).isEqualTo("SUPERSEDED");
+    assertThat(apply(Operation.RELEASE, "", id, 1)).isEqualTo("CLAIMED");
+    assertThat(apply(Operation.HOLD, "", id, 2)).isEqualTo("PENDING");
+    assertThat(apply(Operation.RETRY, "", id, 2)).isEqualTo("CLAIMED");
+    assertThat(apply(Operation.HOLD, "", id, 3)).isEqualTo("PENDING");
+    assertThat(apply(Operation.RELEASE, "", id, 3)).isEqualTo("DONE");
+    assertThat(apply(Operation.MOVE, "unserved", id, 4)).isEqualTo("PENDING");
+    assertThat(apply(Operation.MOVE, "unserved", id, 5)).isEqualTo("PENDING");
+    assertThat(apply(Operation.MOVE, QueueCluster.ZONE, id, 5)).isEqualTo("DONE");
+
+    assertThat(endAttempts(id, Sink.Manner.DEFER))
+        .extracting(StoredDelivery::getState, StoredDelivery::getZone)
+        .containsExactly(
+            tuple(DeliveryState.END_CANCELLED, QueueCluster.ZONE),
+            tuple(DeliveryState.HELD, QueueCluster.ZONE),
+            tuple(DeliveryState.DELIVERY_DEFERRED, QueueCluster.ZONE),
+            tuple(DeliveryState.QUEUED, "unserved"),
+            tuple(DeliveryState.DELIVERY_DEFERRED, QueueCluster.ZONE));
+    run(operation("cancel", tag("attempted")));
+  }
+
+  @Test
+  void a_pending_operation_has_no_effect_after_a_successful_attempt() throws Exception {
+    MessageId id = attempt("succeeds", 1);
+
+    assertThat(apply(Operation.CANCEL, "", id, 1)).isEqualTo("PENDING");
+
+    assertThat(endAttempts(id, Sink.Manner.DELIVER))
+        .extracting(StoredDelivery::getState)
+        .containsExactly(DeliveryState.END_DELIVERED);
+  }
+
+  @Test
+  void i10_a_release_of_a_selection_withdraws_pending_holds() throws Exception {
+    MessageId id = attempt("withdrawn", 3);
+    var _ = apply(Operation.HOLD, "", id, 1);
+    var _ = apply(Operation.CANCEL, "", id, 2);
+
+    QueueOperation released = run(operation("release", tag("withdrawn")));
+
+    assertThat(released.getMatching()).isEqualTo(1);
+    assertThat(released.getChanged()).isEqualTo(1);
+    assertThat(endAttempts(id, Sink.Manner.DEFER))
+        .extracting(StoredDelivery::getState)
+        .containsExactly(
+            DeliveryState.DELIVERY_DEFERRED,
+            DeliveryState.END_CANCELLED,
+            DeliveryState.DELIVERY_DEFERRED);
+    run(operation("cancel", tag("withdrawn")));
+  }
+
+  @Test
+  void a_retry_says_how_to_send_scheduled_mail() throws Exception {
+    MessageId id = submit("scheduled", "operations", 2);
+    queue.operations().reschedule(id, 0, Instant.now().plusSeconds(86_400), "a test", _ -> {});
+
+    QueueOperation retried = run(operation("retry", tag("scheduled")));
+
+    assertThat(retried.getChanged()).isZero();
+    assertThat(retried.getNotice())
+        .contains("2 deliveries are scheduled and not retried", "PATCH /v1/messages/{id}");
   }
 
   @Test

@@ -37,7 +37,10 @@ public final class Sink implements Queue.Host {
     DEFER_SHORTLY,
     DEFER,
     BOUNCE,
-    HOLD
+    /** Keeps the claims, and returns them on request. */
+    HOLD,
+    /** Keeps the claims, as if their attempts were in progress. */
+    ATTEMPT
   }
 
   private record Key(MessageId id, int seq) {}
@@ -92,7 +95,7 @@ public final class Sink implements Queue.Host {
   @Override
   public synchronized void returnClaims(Set<DeliveryId> claims) {
     for (ClaimedDelivery claim : List.copyOf(held)) {
-      if (claims.contains(new DeliveryId(claim.id(), claim.seq()))) {
+      if (manner != Manner.ATTEMPT && claims.contains(new DeliveryId(claim.id(), claim.seq()))) {
         held.remove(claim);
         report(claim, OutcomeKind.RETURNED);
       }
@@ -128,7 +131,7 @@ public final class Sink implements Queue.Host {
   }
 
   private void work() {
-    if (manner == Manner.HOLD || queue.isEmpty()) {
+    if (manner == Manner.HOLD || manner == Manner.ATTEMPT || queue.isEmpty()) {
       return;
     }
     for (ClaimedDelivery claim : List.copyOf(held)) {
@@ -144,7 +147,7 @@ public final class Sink implements Queue.Host {
       case DELIVER -> OutcomeKind.DELIVERED;
       case DEFER_SHORTLY, DEFER -> OutcomeKind.DEFERRED;
       case BOUNCE -> OutcomeKind.BOUNCED;
-      case HOLD -> throw new IllegalStateException("held claims have no outcome");
+      case HOLD, ATTEMPT -> throw new IllegalStateException("held claims have no outcome");
     };
   }
 

@@ -92,7 +92,7 @@ function Remedy({ kind, id, delivery, onDone }) {
   }
   // Mail that waits for the time that its sender has set is not retried.
   if (kind === "retry" && !delivery.attempts) {
-    return null;
+    return html`<span class="muted">Scheduled by its sender. <code>PATCH /v1/messages/${id}</code> with a <code>sendAt</code> in the past sends it now.</span>`;
   }
   return html`
     <${ReasonButton}
@@ -105,13 +105,13 @@ function Remedy({ kind, id, delivery, onDone }) {
 }
 
 function CancelButton({ id, delivery, onDone }) {
-  const allowed = useRole("OPERATE") && delivery.state !== "claimed";
+  const allowed = useRole("OPERATE");
   return (
     allowed &&
     html`
       <${ReasonButton}
         text="Cancel delivery"
-        explanation="The recipient does not get the message. The sender gets no notification."
+        explanation="The recipient does not get the message, unless an attempt is in progress and succeeds. The sender gets no notification."
         action=${(reason) => post(paths.messageOperations(id), { action: "cancel", seq: delivery.seq, reason })}
         onDone=${onDone}
       />

@@ -7,6 +7,9 @@ import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.node.rig.SendApiCase;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -18,11 +21,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Send API over HTTP: single messages, their status, and the API documents. */
@@ -335,6 +340,46 @@ class SendApiTest extends SendApiCase {
         .contains("\"changed\":1");
     await("it at once", () -> arrived("Subject: hurried by the client").size() == 1);
     assertThat(arrived("Subject: cancelled by the client")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          DELETE | /v1/messages/{id}          | 202 | "changed":0,"unchanged":0,"pending":1
+          DELETE | /message/{id}/001          | 409 | cancelled only if this attempt fails temporarily
+          POST   | /resend/emails/{id}/cancel | 409 | cancelled only if this attempt fails temporarily
+          """)
+  void a_cancellation_during_an_attempt_applies_after_it_and_is_not_reported_as_done(
+      String method, String path, int status, String text) throws Exception {
+    CompletableFuture<Void> attempt = new CompletableFuture<>();
+    CompletableFuture<SinkAction> reply = new CompletableFuture<>();
+    script =
+        point -> {
+          if (point.stage() != SessionStage.RCPT || !point.argument().startsWith("slow@")) {
+            return SinkAction.PROCEED;
+          }
+          attempt.complete(null);
+          return reply.join();
+        };
+    String id = id(post(MESSAGES, message("attempted", "").replace("ada@", "slow@")));
+    try {
+      await("the attempt", attempt::isDone);
+
+      HttpResponse<String> answer =
+          checked(
+              method.toLowerCase(Locale.ROOT),
+              path.replace("001", "{seq}"),
+              send(method, path.replace("{id}", id), ""));
+
+      assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
+      assertThat(answer.body()).contains(text);
+    } finally {
+      reply.complete(SinkAction.reply("451 4.3.0 later"));
+      script = SinkScript.OBEDIENT;
+    }
+    await("the cancellation", () -> endedAs(id, "cancelled"));
   }
 
   @Test

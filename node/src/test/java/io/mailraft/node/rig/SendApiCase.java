@@ -14,6 +14,7 @@ import io.mailraft.ingress.http.v1.OpenApi;
 import io.mailraft.node.Node;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.testkit.FreePorts;
+import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import java.lang.reflect.Field;
 import java.net.URI;
@@ -53,6 +54,7 @@ public abstract class SendApiCase {
   private static final List<String> ARRIVED = new CopyOnWriteArrayList<>();
   public static HttpClient client;
   private static SmtpSink sink;
+  public static volatile SinkScript script = SinkScript.OBEDIENT;
   private static Node node;
   public static AdminClient admin;
   public static String base;
@@ -65,7 +67,8 @@ public abstract class SendApiCase {
     sink =
         SmtpSink.start(
             SmtpSink.Options.of(
-                received -> ARRIVED.add(new String(received.content(), StandardCharsets.UTF_8))));
+                    received -> ARRIVED.add(new String(received.content(), StandardCharsets.UTF_8)))
+                .withScript(point -> script.at(point)));
     List<Integer> ports = FreePorts.free(4);
     Path file = directory.resolve("mailraft.yaml");
     Files.writeString(

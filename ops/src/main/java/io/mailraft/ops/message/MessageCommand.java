@@ -34,7 +34,10 @@ import picocli.CommandLine.Parameters;
 public final class MessageCommand extends AdminCommand {
   private static final String EXIT_STATUS =
       "Exit status: 0 if all deliveries were changed; 1 if none matches, or if a delivery was not"
-          + " changed because of its state; 2 if the command line is wrong; 3 if the node cannot be reached.";
+          + " changed because of its state, or is still being attempted; 2 if the command line is wrong; 3 if the node cannot be reached.";
+
+  private static final String AFTER_ATTEMPT =
+      "An attempt in progress is completed. If it fails temporarily, the operation applies after it.";
 
   private MessageCommand() {}
 
@@ -63,8 +66,8 @@ public final class MessageCommand extends AdminCommand {
   @Command(
       name = "hold",
       description = {
-        "Stops further attempts until the deliveries are released. An attempt in progress is"
-            + " completed.",
+        "Stops further attempts until the deliveries are released.",
+        AFTER_ATTEMPT,
         EXIT_STATUS
       })
   int hold(@Mixin Target target) throws AdminException, InterruptedException {
@@ -75,7 +78,7 @@ public final class MessageCommand extends AdminCommand {
       name = "release",
       description = {
         "Releases held deliveries. They are attempted at once, but scheduled mail waits for its"
-            + " time. Without filters, releases all held mail.",
+            + " time. Also withdraws a hold that waits for the end of an attempt. Without filters, releases all held mail.",
         EXIT_STATUS
       })
   int release(@Mixin Target target) throws AdminException, InterruptedException {
@@ -85,8 +88,8 @@ public final class MessageCommand extends AdminCommand {
   @Command(
       name = "cancel",
       description = {
-        "Cancels deliveries that are queued, deferred or held. The sender is notified only with"
-            + " --notify. An attempt in progress is completed.",
+        "Cancels deliveries that have not ended. The sender is notified only with" + " --notify.",
+        AFTER_ATTEMPT,
         "With --tag, also lists who has already received the message.",
         EXIT_STATUS
       })
@@ -120,6 +123,7 @@ public final class MessageCommand extends AdminCommand {
       description = {
         "Moves deliveries to another zone. Deferred ones are attempted from there at once, held ones"
             + " stay held.",
+        AFTER_ATTEMPT,
         EXIT_STATUS
       })
   int move(
@@ -127,13 +131,14 @@ public final class MessageCommand extends AdminCommand {
       @Option(names = "--to", paramLabel = "ZONE", required = true, description = "New zone.")
           String zone)
       throws AdminException, InterruptedException {
-    return select(operation("move").setZone(zone), target, false);
+    return apply(operation("move").setZone(zone), target, false);
   }
 
   @Command(
       name = "bounce",
       description = {
         "Returns mail to its senders, as if the receiver had refused it.",
+        AFTER_ATTEMPT,
         EXIT_STATUS
       })
   int bounce(
@@ -145,7 +150,7 @@ public final class MessageCommand extends AdminCommand {
               description = "Reason that the senders get.")
           String text)
       throws AdminException, InterruptedException {
-    return select(operation("bounce").setText(text), target, false);
+    return apply(operation("bounce").setText(text), target, false);
   }
 
   private static CreateOperationRequest.Builder operation(String action) {
@@ -166,7 +171,7 @@ public final class MessageCommand extends AdminCommand {
       throw invalid("give either the id of a message or filters, not both");
     }
     if (target.seq != 0) {
-      throw invalid("SEQ is only possible to hold, release, retry or cancel a message");
+      throw invalid("SEQ is not possible with --dry-run");
     }
     Selection selection =
         target
@@ -188,6 +193,8 @@ public final class MessageCommand extends AdminCommand {
     ChangeMessageRequest request =
         ChangeMessageRequest.newBuilder()
             .setAction(operation.getAction())
+            .setZone(operation.getZone())
+            .setText(operation.getText())
             .setNotify(operation.getNotify())
             .setId(id)
             .setSeq(target.seq)
@@ -196,7 +203,7 @@ public final class MessageCommand extends AdminCommand {
             .build();
     ChangeMessageResponse response = rpc(QueueAdminGrpc.getChangeMessageMethod(), request);
     output(response, out -> print(response, out));
-    return response.getUnchanged() == 0 ? 0 : ExitStatus.FAILED;
+    return response.getUnchanged() + response.getPending() == 0 ? 0 : ExitStatus.FAILED;
   }
 
   private static void print(ChangeMessageResponse response, PrintWriter out) {
@@ -207,6 +214,8 @@ public final class MessageCommand extends AdminCommand {
           delivery.getRecipient(),
           switch (delivery.getResult()) {
             case "done" -> "changed";
+            case "pending" -> "pending: applies unless the attempt ends the delivery";
+            case "superseded" -> "unchanged: another operation is pending";
             case "claimed" -> "unchanged: a node has claimed it for an attempt";
             case "ended" -> "unchanged: the delivery has ended";
             case "held" -> "unchanged: it is held";
@@ -216,10 +225,14 @@ public final class MessageCommand extends AdminCommand {
           delivery.getState());
     }
     table.print(out);
-    int all = response.getChanged() + response.getUnchanged();
+    int all = response.getChanged() + response.getPending() + response.getUnchanged();
     out.println(
-        "%d of %d deliveries of %s changed"
-            .formatted(response.getChanged(), all, ConsoleText.printable(response.getId())));
+        "%d of %d deliveries of %s changed%s"
+            .formatted(
+                response.getChanged(),
+                all,
+                ConsoleText.printable(response.getId()),
+                response.getPending() == 0 ? "" : ", " + response.getPending() + " pending"));
     if (!response.getNotice().isEmpty()) {
       out.println(ConsoleText.printable(response.getNotice()));
     }

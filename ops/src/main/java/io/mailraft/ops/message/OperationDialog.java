@@ -197,7 +197,9 @@ final class OperationDialog {
     } else {
       out.println(ConsoleText.printable(result(operation)));
     }
-    boolean complete = operation.getState().equals("done") && operation.getUnchanged() == 0;
+    boolean complete =
+        operation.getState().equals("done")
+            && operation.getUnchanged() + operation.getInDelivery() == 0;
     return complete && operation.getChanged() > 0 ? 0 : ExitStatus.FAILED;
   }
 

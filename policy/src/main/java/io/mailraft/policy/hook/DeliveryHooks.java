@@ -56,7 +56,7 @@ public final class DeliveryHooks implements OutcomeSink {
      * @throws QueueException if the operation is not stored; the claim must then not end in an
      *     attempt
      */
-    void apply(Claim claim, Operation action, String reason) throws QueueException;
+    void apply(Claim claim, Operation operation, String reason) throws QueueException;
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.mailraft.queue.model;
 
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -14,7 +16,10 @@ import java.util.Locale;
 public enum Operation {
   /** Stops attempts until the delivery is released. */
   HOLD("held"),
-  /** Ends a hold. No other operation lets held mail leave. */
+  /**
+   * Ends a hold, also one that waits for the end of a claim. No other operation lets held mail
+   * leave.
+   */
   RELEASE("released"),
   /** Queues a delivery that waits for its next attempt. */
   RETRY("retried"),
@@ -50,6 +55,11 @@ public enum Operation {
     return name().toLowerCase(Locale.ROOT);
   }
 
+  /** Returns the operation as it is stored in the log. */
+  public OperationKind kind() {
+    return OperationKind.valueOf(name());
+  }
+
   /** Returns a text for the timeline, like {@code held by ann: asking the customer}. */
   public String reason(String by) {
     return pastTense + " by " + by;
@@ -79,15 +89,30 @@ public enum Operation {
   }
 
   /**
-   * Returns the notice about the held deliveries that a retry has left; empty if there are none.
+   * Returns the notice about the deliveries that a retry has left, with the way to send them; empty
+   * if there are none.
    */
-  public static String heldNotice(long held) {
-    return held == 0
-        ? ""
-        : String.format(
-            Locale.ROOT,
-            "%,d %s held and not retried; an operator can release held mail with \"mailraft message release\"",
-            held,
-            held == 1 ? "delivery is" : "deliveries are");
+  public static String retryNotice(long held, long scheduled) {
+    List<String> notices = new ArrayList<>();
+    if (held > 0) {
+      notices.add(
+          notRetried(held, "held")
+              + "; an operator can release held mail with \"mailraft message release\"");
+    }
+    if (scheduled > 0) {
+      notices.add(
+          notRetried(scheduled, "scheduled")
+              + "; PATCH /v1/messages/{id} of the HTTP API with a sendAt in the past sends scheduled mail now");
+    }
+    return String.join(". ", notices);
+  }
+
+  private static String notRetried(long count, String state) {
+    return String.format(
+        Locale.ROOT,
+        "%,d %s %s and not retried",
+        count,
+        count == 1 ? "delivery is" : "deliveries are",
+        state);
   }
 }

@@ -4,6 +4,7 @@ import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import java.util.Optional;
 
 /**
  * An operation with its parameters.
@@ -48,9 +49,17 @@ public record OperationRequest(
     this(operation, reason, "", "", false);
   }
 
-  /** Returns whether the request would change a delivery. */
-  public boolean changes(StoredDelivery delivery) {
-    return operation.changes(delivery) && !isFulfilledBy(delivery);
+  /**
+   * Returns whether the request would change a delivery, or the operation that is pending for it.
+   *
+   * @param pending kind of the operation that waits for the end of the delivery's claim
+   */
+  public boolean changes(StoredDelivery delivery, Optional<OperationKind> pending) {
+    // A release withdraws a hold. A move to the present zone withdraws a move to another one.
+    boolean withdraws =
+        (operation == Operation.RELEASE && pending.equals(Optional.of(OperationKind.HOLD)))
+            || (operation == Operation.MOVE && pending.equals(Optional.of(OperationKind.MOVE)));
+    return withdraws || (operation.changes(delivery) && !isFulfilledBy(delivery));
   }
 
   /**
@@ -72,7 +81,7 @@ public record OperationRequest(
   /** Returns the log record, without deliveries. */
   public DeliveryOperation.Builder toRecord() {
     return DeliveryOperation.newBuilder()
-        .setKind(OperationKind.valueOf(operation.name()))
+        .setKind(operation.kind())
         .setReason(reason)
         .setNotify(notifies)
         .setText(text.isEmpty() ? "" : REFUSED + text)

@@ -2,6 +2,7 @@ package io.mailraft.queue.operation;
 
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
@@ -20,11 +21,16 @@ import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.shard.PageBuilder;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
+import io.mailraft.queue.shard.row.DeliveryId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -32,8 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Operations on the deliveries of one message. Claimed deliveries do not change. Thread-safe. Calls
- * block until the operation is committed and this node has applied it.
+ * Operations on the deliveries of one message. A claimed delivery changes at the end of its claim,
+ * as for a selection. Thread-safe. Calls block until the operation is committed and this node has
+ * applied it.
  */
 public final class MessageOperations {
   private static final Logger MESSAGES = LoggerFactory.getLogger(LogConfig.MESSAGES);
@@ -65,7 +72,14 @@ public final class MessageOperations {
   public enum Result {
     /** The delivery is in the requested state. */
     DONE,
-    /** A node has claimed the delivery, so the operation had no effect. */
+    /**
+     * The operation applies at the end of the delivery's claim, unless the attempt ends the
+     * delivery.
+     */
+    PENDING,
+    /** Another operation is pending for the delivery and has precedence. */
+    SUPERSEDED,
+    /** A node has claimed the delivery, so it was not retried, released or rescheduled. */
     CLAIMED,
     /** The delivery had already ended. */
     ENDED,
@@ -88,7 +102,7 @@ public final class MessageOperations {
   public record Changed(ListedDelivery row, Result result) {}
 
   /**
-   * Cancels a delivery that is queued, deferred or held.
+   * Cancels an open delivery.
    *
    * @param reason author and reason, at most 1,000 characters; stored as the delivery's last reply
    * @throws QueueException if no majority committed the operation before the timeout
@@ -150,12 +164,7 @@ public final class MessageOperations {
     }
     Shard shard = replicas.shards().get(id.shard());
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);
-    forPages(
-        shard,
-        id,
-        seq,
-        from -> applyToPage(request, id, shard, group, rows(group, id, from, seq)),
-        results);
+    forPages(shard, id, seq, from -> applyToPage(request, id, shard, group, from, seq), results);
   }
 
   /** Operation for the page of deliveries that begins at a sequence number. */
@@ -261,46 +270,50 @@ public final class MessageOperations {
             .toList();
   }
 
-  /** Changes a delivery that this node has claimed, as soon as the claim ends. */
-  public void applyAfterClaim(Operation operation, MessageId id, int seq, String reason)
-      throws QueueException {
-    DeliveryOperation.Builder record =
-        new OperationRequest(operation, reason)
-            .toRecord()
-            .setAfterClaim(true)
-            .addDeliveries(ref(id, seq));
-    decide(replicas.shards().get(id.shard()), Record.newBuilder().setOperation(record).build());
+  /** Deliveries of a page, with the operations that were pending just before they were read. */
+  private record Page(Map<DeliveryId, DeliveryOperation> pending, List<PageBuilder.Row> rows) {
+    static Page read(RaftGroupHandle group, MessageId id, int from, int only) {
+      return new Page(
+          new ShardReader(group.view()).pendingOperations(id, from, only == 0 ? PAGE : 1),
+          MessageOperations.rows(group, id, from, only));
+    }
+
+    Optional<OperationKind> pendingFor(PageBuilder.Row row) {
+      return Optional.ofNullable(pending.get(row.id())).map(DeliveryOperation::getKind);
+    }
   }
 
   private List<Changed> applyToPage(
-      OperationRequest request,
-      MessageId id,
-      Shard shard,
-      RaftGroupHandle group,
-      List<PageBuilder.Row> page)
+      OperationRequest request, MessageId id, Shard shard, RaftGroupHandle group, int from, int seq)
       throws QueueException {
+    Page before = Page.read(group, id, from, seq);
     DeliveryOperation.Builder operation = request.toRecord();
-    for (PageBuilder.Row row : page) {
-      // Without a change no log entry is written. Claimed deliveries (state QUEUED) are included,
-      // because the claim may have ended since this replica applied it.
-      if (request.changes(row.delivery())) {
+    Set<DeliveryId> recorded = new HashSet<>();
+    for (PageBuilder.Row row : before.rows()) {
+      if (request.changes(row.delivery(), before.pendingFor(row))) {
         operation.addDeliveries(ref(id, row.id().seq()));
+        recorded.add(row.id());
       }
     }
-    if (operation.getDeliveriesCount() == 0) {
-      return page.stream().map(row -> new Changed(listed(row), result(request, row, row))).toList();
+    if (recorded.isEmpty()) {
+      // Without a change no log entry is written.
+      return results(request, recorded, before);
     }
     decide(shard, Record.newBuilder().setOperation(operation).build());
-    List<Changed> changes = new ArrayList<>(page.size());
-    ShardReader rows = new ShardReader(group.view());
-    for (PageBuilder.Row before : page) {
-      rows.deliveries(id, before.id().seq(), 1).stream()
-          .filter(row -> row.id().equals(before.id()))
-          .findFirst()
-          .ifPresent(row -> changes.add(new Changed(listed(row), result(request, before, row))));
-    }
+    List<Changed> changes = results(request, recorded, Page.read(group, id, from, seq));
     changes.forEach(changed -> log(request.operation().text(), changed, request.reason()));
     return changes;
+  }
+
+  private static List<Changed> results(
+      OperationRequest request, Set<DeliveryId> recorded, Page after) {
+    return after.rows().stream()
+        .map(
+            row ->
+                new Changed(
+                    listed(row),
+                    result(request, recorded.contains(row.id()), row, after.pendingFor(row))))
+        .toList();
   }
 
   private static void log(String operation, Changed changed, String reason) {
@@ -321,13 +334,17 @@ public final class MessageOperations {
   }
 
   /**
-   * Returns the result of an operation by the states before and after it. A delivery that the
-   * operation has queued may have been claimed, or may have ended, since.
+   * Returns the result of an operation by the state after it. A delivery that the operation has
+   * queued may have been claimed, or may have ended, since.
+   *
+   * @param recorded whether the log record names the delivery
    */
   private static Result result(
-      OperationRequest request, PageBuilder.Row before, PageBuilder.Row after) {
+      OperationRequest request,
+      boolean recorded,
+      PageBuilder.Row after,
+      Optional<OperationKind> pending) {
     StoredDelivery delivery = after.delivery();
-    boolean recorded = request.changes(before.delivery());
     boolean held = delivery.getState() == DeliveryState.HELD;
     boolean open = ShardReader.isOpen(delivery);
     boolean done =
@@ -339,12 +356,14 @@ public final class MessageOperations {
     if (done || !open) {
       return done ? Result.DONE : Result.ENDED;
     }
-    if (after.claimed()) {
+    if (after.claimed() && request.operation().queues()) {
       return Result.CLAIMED;
     }
     return switch (request.operation()) {
-      // If the record did not change the delivery, it was claimed when the record was applied.
-      case HOLD, MOVE, BOUNCE, CANCEL -> Result.CLAIMED;
+      case HOLD, MOVE, BOUNCE, CANCEL ->
+          pending
+              .map(kind -> kind == request.operation().kind() ? Result.PENDING : Result.SUPERSEDED)
+              .orElse(Result.OTHER);
       case RELEASE -> Result.OTHER;
       case RETRY ->
           held

@@ -4,6 +4,7 @@ import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.operations.StoredOperation;
 import io.mailraft.api.stored.StoredDelivery;
@@ -35,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -183,9 +185,16 @@ final class OperationTask {
         request.getNotify());
   }
 
-  /** Returns a log record without deliveries. Claimed ones change at the end of their attempt. */
-  static DeliveryOperation.Builder toRecord(OperationRequest action) {
-    return action.toRecord().setAfterClaim(!action.operation().queues());
+  /** Returns a test for the deliveries that a request changes, if they match the selection. */
+  private Predicate<Row> changedBy(OperationRequest action) {
+    // Operations that become pending later have followed this one.
+    Map<DeliveryId, OperationKind> pending = new HashMap<>();
+    for (RaftGroupHandle shard : shards) {
+      new ShardReader(shard.view())
+          .pendingOperations()
+          .forEach((delivery, operation) -> pending.put(delivery, operation.getKind()));
+    }
+    return row -> action.changes(row.delivery(), Optional.ofNullable(pending.get(row.id())));
   }
 
   /** Returns whether a retry finds a delivery that was attempted since the retry began to run. */
@@ -210,11 +219,13 @@ final class OperationTask {
     OperationRequest action = parameters(request);
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
+    Predicate<Row> changes = changedBy(action);
     QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis());
     boolean countsDelivered =
         request.getSelection().getTagsCount() + request.getSelection().getMessagesCount() > 0;
     long[] delivered = {0};
     long held = 0;
+    long scheduled = 0;
     checked = 0;
     Optional<DeliveryId> at = Optional.of(OrderedDeliveryReader.first());
     while (at.isPresent()) {
@@ -229,12 +240,11 @@ final class OperationTask {
             && selection.matchesExceptState(row)) {
           delivered[0]++;
         }
-        if (action.changes(row.delivery()) && selection.matches(row)) {
+        if (changes.test(row) && selection.matches(row)) {
           tally.add(row);
-        } else if (action.operation() == Operation.RETRY
-            && DeliverySelection.state(row) == State.HELD
-            && selection.matches(row)) {
-          held++;
+        } else if (action.operation() == Operation.RETRY && selection.matches(row)) {
+          held += DeliverySelection.state(row) == State.HELD ? 1 : 0;
+          scheduled += DeliverySelection.state(row) == State.DEFERRED ? 1 : 0;
         }
       }
       checked += step.rows().size();
@@ -248,7 +258,7 @@ final class OperationTask {
     }
     QueueTally.Group total = tally.total("", Optional.empty());
     long runMillis = clock.millis();
-    String notice = Operation.heldNotice(held);
+    String notice = Operation.retryNotice(held, scheduled);
     var _ =
         store.update(
             id,
@@ -283,6 +293,7 @@ final class OperationTask {
     OperationRequest action = parameters(request);
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
+    Predicate<Row> changes = changedBy(action);
     double rate = rate(operation);
     int batch = (int) Math.clamp(Math.ceil(rate), 1, BATCH);
     checked = operation.getOperation().getChecked();
@@ -296,7 +307,7 @@ final class OperationTask {
       List<Row> rows =
           step.rows().stream()
               .filter(row -> isOlder(row, operation))
-              .filter(row -> action.changes(row.delivery()) && !isRetried(row, action, operation))
+              .filter(row -> changes.test(row) && !isRetried(row, action, operation))
               .filter(selection::matches)
               .toList();
       for (int start = 0; start < rows.size(); start += batch) {
@@ -361,7 +372,7 @@ final class OperationTask {
     Map<Integer, DeliveryOperation.Builder> records = new HashMap<>();
     for (Row row : rows) {
       records
-          .computeIfAbsent(row.id().message().shard(), _ -> toRecord(action))
+          .computeIfAbsent(row.id().message().shard(), _ -> action.toRecord())
           .addDeliveries(
               DeliveryRef.newBuilder()
                   .setId(row.id().message().toByteString())
@@ -375,7 +386,7 @@ final class OperationTask {
         case ApplyResult.Accepted(long index, long done) -> {
           long applied = done;
           long waiting = 0;
-          if (done < record.getDeliveriesCount() && record.getAfterClaim()) {
+          if (done < record.getDeliveriesCount() && !action.operation().queues()) {
             awaitApplied(shards.get(entry.getKey()), index);
             Reached reached = watchClaims(record, action);
             waiting = reached.claimed();

@@ -124,7 +124,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
     for (int shard = 0; shard < shards.size(); shard++) {
       // A record without deliveries gets the log index that separates older from newer messages. It
       // also proves that all nodes support the operation.
-      DeliveryOperation none = OperationTask.toRecord(OperationTask.parameters(request)).build();
+      DeliveryOperation none = OperationTask.parameters(request).toRecord().build();
       operation.addLastIndexes(
           proposer.decide(shard, Record.newBuilder().setOperation(none).build()).index());
     }

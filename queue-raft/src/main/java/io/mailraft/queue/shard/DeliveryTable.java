@@ -5,6 +5,7 @@ import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
+import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
@@ -62,8 +63,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * the depth of the queue (I9). A delivery has at most one owner, because a claim requires the
  * {@code ready} row and removes it (I4).
  *
- * <p>An operation for a claimed delivery can wait for the end of the claim. It then applies in the
- * same entry, so that no other claim comes first.
+ * <p>An operation that holds, moves or ends a claimed delivery is pending until the end of the
+ * claim. It then applies in the same entry, so that no other claim comes first. A release withdraws
+ * a pending hold.
  */
 final class DeliveryTable {
 
@@ -138,28 +140,16 @@ final class DeliveryTable {
           }
           return true;
         });
-    store.scan(
-        ShardKeys.CLAIM_OPERATION,
-        ShardKeys.FIRST,
-        ShardKeys.end(),
-        (key, value) -> {
-          loadOperation(ShardKeys.lastDelivery(key), value);
-          return true;
-        });
+    new ShardReader(store).pendingOperations().forEach(this::loadOperation);
   }
 
-  private void loadOperation(DeliveryId delivery, byte[] value) {
+  private void loadOperation(DeliveryId delivery, DeliveryOperation operation) {
     ClaimOwner owner = claims.get(delivery);
     if (owner == null) {
       throw new ApplyException(
           "an operation waits for a claim of " + delivery + ", which has none");
     }
-    try {
-      claimsWithOperation.put(
-          delivery, new ClaimWithOperation(owner.node(), DeliveryOperation.parseFrom(value)));
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the operation for delivery " + delivery, e);
-    }
+    claimsWithOperation.put(delivery, new ClaimWithOperation(owner.node(), operation));
   }
 
   /** Returns the claims of all nodes. The map is live and belongs to the apply thread. */
@@ -365,11 +355,12 @@ final class DeliveryTable {
 
   /**
    * Makes an operation apply at the end of a claim. It replaces an earlier one, unless that one
-   * stops the mail more firmly (I10). Returns false if the delivery is not claimed.
+   * stops the mail more firmly (I10). Returns false if the delivery is not claimed, or the
+   * operation is of a kind that does not wait.
    */
   boolean applyAfterClaim(DeliveryId delivery, DeliveryOperation operation, Batch batch) {
     ClaimOwner owner = claims.get(delivery);
-    if (owner == null) {
+    if (owner == null || precedence(operation) == 0) {
       return false;
     }
     if (operationAfterClaim(delivery)
@@ -377,16 +368,18 @@ final class DeliveryTable {
         .isPresent()) {
       return true;
     }
-    DeliveryOperation waiting = operation.toBuilder().clearDeliveries().clearAfterClaim().build();
+    DeliveryOperation waiting = operation.toBuilder().clearDeliveries().build();
     batch.put(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery), waiting.toByteArray());
     claimsWithOperation.put(delivery, new ClaimWithOperation(owner.node(), waiting));
     return true;
   }
 
+  /** Returns the rank among pending operations; 0 if the operation is never pending. */
   private static int precedence(DeliveryOperation operation) {
     return switch (operation.getKind()) {
-      case CANCEL, BOUNCE, EXPIRE_AT_DEADLINE -> 2;
-      case HOLD -> 1;
+      case CANCEL, BOUNCE -> 3;
+      case HOLD -> 2;
+      case MOVE -> 1;
       default -> 0;
     };
   }
@@ -445,10 +438,19 @@ final class DeliveryTable {
   }
 
   /**
-   * Queues a held delivery. One that is to be sent later waits for its time. Returns false in any
-   * other state.
+   * Queues a held delivery, or withdraws the pending hold of a claimed one. A delivery that is to
+   * be sent later waits for its time. Returns false in any other state.
    */
   boolean release(DeliveryId delivery, String reason, long stampMillis, Batch batch) {
+    Optional<DeliveryOperation> hold =
+        operationAfterClaim(delivery).filter(pending -> pending.getKind() == OperationKind.HOLD);
+    if (hold.isPresent()) {
+      removeOperation(delivery, batch);
+      if (hold.get().getPoison()) {
+        IncidentTable.forgive(delivery.message(), batch);
+      }
+      return true;
+    }
     return requeueEarly(delivery, Operation.RELEASE, reason, stampMillis, batch);
   }
 
@@ -751,12 +753,16 @@ final class DeliveryTable {
       throw new ApplyException("delivery " + delivery + " is not claimed");
     }
     batch.delete(ShardKeys.CLAIM, ShardKeys.delivery(delivery));
-    if (claimsWithOperation.remove(delivery) != null) {
-      batch.delete(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery));
-    }
+    removeOperation(delivery, batch);
     counters.add(owner.lane(), State.CLAIMED, -1);
     events.add(new Event.Unclaimed(delivery, owner));
     return owner;
+  }
+
+  private void removeOperation(DeliveryId delivery, Batch batch) {
+    if (claimsWithOperation.remove(delivery) != null) {
+      batch.delete(ShardKeys.CLAIM_OPERATION, ShardKeys.delivery(delivery));
+    }
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.api.stored.StoredDelivery;
@@ -17,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,6 +99,42 @@ public final class ShardReader {
   /** Returns the claim of a delivery; empty if it is not claimed. */
   public Optional<StoredClaim> claim(DeliveryId delivery) {
     return view.get(ShardKeys.CLAIM, ShardKeys.delivery(delivery)).map(ShardReader::claimOf);
+  }
+
+  /**
+   * Returns the operations that wait for the end of a claim. The capacity of the nodes bounds their
+   * number. Call it before reading the deliveries: then an operation that applies between the two
+   * reads appears in at least one of them.
+   */
+  public Map<DeliveryId, DeliveryOperation> pendingOperations() {
+    return pendingOperations(ShardKeys.FIRST, ShardKeys.end());
+  }
+
+  /** Returns the {@linkplain #pendingOperations() pending operations} of a part of a message. */
+  public Map<DeliveryId, DeliveryOperation> pendingOperations(
+      MessageId message, int fromSeq, int limit) {
+    int toSeq = (int) Math.min(Integer.MAX_VALUE, (long) fromSeq + limit);
+    return pendingOperations(
+        ShardKeys.delivery(new DeliveryId(message, fromSeq)),
+        ShardKeys.delivery(new DeliveryId(message, toSeq)));
+  }
+
+  private Map<DeliveryId, DeliveryOperation> pendingOperations(byte[] from, byte[] to) {
+    Map<DeliveryId, DeliveryOperation> found = new HashMap<>();
+    view.scan(
+        ShardKeys.CLAIM_OPERATION,
+        from,
+        to,
+        (key, value) -> {
+          DeliveryId id = ShardKeys.lastDelivery(key);
+          try {
+            found.put(id, DeliveryOperation.parseFrom(value));
+          } catch (InvalidProtocolBufferException e) {
+            throw new ApplyException("cannot parse the operation for delivery " + id, e);
+          }
+          return true;
+        });
+    return found;
   }
 
   /** Returns whether a delivery is claimed. */

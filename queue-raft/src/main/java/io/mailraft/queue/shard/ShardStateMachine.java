@@ -673,7 +673,7 @@ final class ShardStateMachine implements ReplicatedState {
     int changed = 0;
     for (DeliveryRef ref : record.getDeliveriesList()) {
       DeliveryId delivery = idOf(ref);
-      boolean waits = record.getAfterClaim() && deliveries.applyAfterClaim(delivery, record, batch);
+      boolean waits = deliveries.applyAfterClaim(delivery, record, batch);
       changed += !waits && apply(delivery, record, at, batch) ? 1 : 0;
     }
     return new ApplyResult.Accepted(at.index(), changed);

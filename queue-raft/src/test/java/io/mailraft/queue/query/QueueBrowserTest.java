@@ -186,12 +186,12 @@ class QueueBrowserTest {
           .isEqualTo(Result.UNKNOWN);
       assertThat(operations.retry(new MessageId(1, 9), 1, "no shard")).isEqualTo(Result.UNKNOWN);
       for (String node : cluster.peers().keySet()) {
-        cluster.sink(node).manner(Manner.HOLD);
+        cluster.sink(node).manner(Manner.ATTEMPT);
       }
       assertThat(operations.retry(id, 2, "n2 wants it so")).isEqualTo(Result.DONE);
       QueueBrowser browser = cluster.queue("n2").browser();
       await("a claim", () -> browser.zone(ZONE).claimed() == 1);
-      assertThat(operations.cancel(id, 2, "too late")).isEqualTo(Result.CLAIMED);
+      assertThat(operations.cancel(id, 2, "too late")).isEqualTo(Result.PENDING);
       assertThat(operations.retry(id, 2, "it is being sent")).isEqualTo(Result.CLAIMED);
       assertThat(browser.deliveries(id, 1, 10))
           .extracting(row -> row.delivery().getState(), ListedDelivery::claimed)
@@ -261,7 +261,7 @@ class QueueBrowserTest {
           .containsExactly(tuple(Result.DONE, "554 5.7.1 Closed"));
       assertThat(browser.zone(ZONE).held()).isEqualTo(2);
       for (String node : cluster.peers().keySet()) {
-        cluster.sink(node).manner(Manner.HOLD);
+        cluster.sink(node).manner(Manner.ATTEMPT);
       }
       assertThat(operations.apply(new OperationRequest(Operation.RELEASE, "released"), id, 0))
           .extracting(MessageOperations.Changed::result)
@@ -269,7 +269,7 @@ class QueueBrowserTest {
       await("claims", () -> browser.zone(ZONE).claimed() == 2);
       assertThat(operations.apply(new OperationRequest(Operation.HOLD, "too late"), id, 0))
           .extracting(MessageOperations.Changed::result)
-          .containsExactly(Result.CLAIMED, Result.CLAIMED, Result.ENDED);
+          .containsExactly(Result.PENDING, Result.PENDING, Result.ENDED);
       assertThat(
               operations.apply(
                   new OperationRequest(Operation.HOLD, "there is none"), new MessageId(1, 0), 0))

@@ -57,9 +57,14 @@ class ClaimOperationTest {
     "MOVE, HOLD, HELD",
     "HOLD, CANCEL, CANCELLED",
     "BOUNCE, CANCEL, CANCELLED",
-    "MOVE, MOVE, QUEUED"
+    "MOVE, MOVE, QUEUED",
+    "HOLD, RETRY, HELD",
+    "HOLD, RELEASE, QUEUED",
+    "RELEASE, HOLD, HELD",
+    "CANCEL, RELEASE, CANCELLED",
+    "BOUNCE, RELEASE, BOUNCED"
   })
-  void i10_a_later_operation_does_not_let_stopped_mail_leave(
+  void i10_only_a_release_after_a_hold_lets_stopped_mail_leave(
       OperationKind first, OperationKind second, String state) {
     stateMachine.load(store);
     StoreMessage.Builder message =
@@ -89,7 +94,6 @@ class ClaimOperationTest {
                   DeliveryOperation.newBuilder()
                       .setKind(kind)
                       .setZone(kind == OperationKind.MOVE ? "other" : "")
-                      .setAfterClaim(true)
                       .addDeliveries(ref)));
     }
     fence(false);

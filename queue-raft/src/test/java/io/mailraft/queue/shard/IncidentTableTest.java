@@ -142,6 +142,19 @@ class IncidentTableTest {
   }
 
   @Test
+  void i13_a_release_withdraws_the_hold_of_a_claimed_delivery_and_resets_the_count() {
+    crashes(1, 1, 1);
+    claim(1);
+    crashes(2);
+
+    operation(OperationKind.RELEASE, 1);
+    fence(1, false);
+
+    assertThat(held()).containsExactly(2, 3);
+    assertThat(count()).isZero();
+  }
+
+  @Test
   void i13_incidents_of_one_recipient_hold_only_its_delivery() {
     crashes(1, 3, 2, 2);
 

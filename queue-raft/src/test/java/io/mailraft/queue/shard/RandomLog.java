@@ -164,14 +164,12 @@ final class RandomLog {
 
   private DeliveryOperation operation() {
     OperationKind kind = OperationKind.forNumber(1 + random.nextInt(7));
-    boolean canWait = kind != OperationKind.RELEASE && kind != OperationKind.RETRY;
     return DeliveryOperation.newBuilder()
         .setKind(kind)
         .setReason("by the operator")
         .setNotify(random.nextBoolean())
         .setText(kind == OperationKind.BOUNCE ? "554 5.7.1 Not wanted" : "")
         .setZone(kind == OperationKind.MOVE ? ZONES[random.nextInt(ZONES.length)] : "")
-        .setAfterClaim(canWait && random.nextBoolean())
         .addAllDeliveries(refs())
         .build();
   }

@@ -377,7 +377,10 @@ class ShardStateMachinePropertyTest {
             new MemoryStore(ShardKeys.ALL),
             batch -> new FaultyBatch(batch, Optional.of(ShardKeys.COUNTER), Optional.empty()));
     List<Entry> log = log(1);
-    for (int i = 0; i < log.size(); i++) {
+    // The faulty replica stops at its first difference, because it may fail to apply later records.
+    for (int i = 0;
+        i < log.size() && ShardInvariants.dump(one.store).equals(ShardInvariants.dump(two.store));
+        i++) {
       one.apply(log.get(i), i);
       two.apply(log.get(i), i);
     }

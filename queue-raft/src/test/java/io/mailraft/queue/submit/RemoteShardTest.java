@@ -214,7 +214,6 @@ class RemoteShardTest {
     MessageId claimed = submit(local, ZONE_OF_N3, "claim", body(10), 1);
     await("claim of n3", () -> remote.held() == 1);
     local.operations().apply(new OperationRequest(Operation.CANCEL, "test"), claimed, 1);
-    local.operations().applyAfterClaim(Operation.CANCEL, claimed, 1, "test");
     await("returned claim", () -> remote.held() == 0);
     await("cancelled message", () -> remote.browser().message(claimed).isEmpty());
   }

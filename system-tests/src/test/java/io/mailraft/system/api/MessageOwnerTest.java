@@ -279,7 +279,7 @@ class MessageOwnerTest {
   @Test
   void i10_no_retry_releases_a_delivery_on_hold() throws Exception {
     String id = send("alice");
-    // The command fails while a node attempts the delivery.
+    // The status is 1 while a node attempts the delivery.
     Await.until(ClusterRun.TIMEOUT, "the delivery is on hold", () -> hold(id) == 0);
     for (String account : List.of("alice", "operator")) {
       for (HttpResponse<String> answer :
@@ -301,8 +301,8 @@ class MessageOwnerTest {
         .contains("account reader does not have the right operate");
     assertThat(call("DELETE", ANONYMOUS, message).body()).contains("add operate to http.anonymous");
     assertThat(call("POST", "operator", message + "/retry").statusCode()).isEqualTo(200);
-    // While a node attempts the delivery, the answer is 409.
-    assertThat(call("DELETE", "alice", message).statusCode()).isIn(200, 409);
+    // While a node attempts the delivery, the answer is 202.
+    assertThat(call("DELETE", "alice", message).statusCode()).isIn(200, 202);
   }
 
   @Test

@@ -268,24 +268,15 @@ class ZoneMtaApiTest {
     run.assertReplicasEqual();
   }
 
-  /** Cancels a delivery. Repeats the request while an attempt is in progress, which returns 409. */
+  /**
+   * Cancels a delivery. During an attempt the answer is 409, and the cancellation follows the
+   * deferral.
+   */
   private static void cancel(HttpCalls any, String path) throws Exception {
-    Await.until(
-        ClusterRun.TIMEOUT,
-        path + " is cancelled",
-        () -> {
-          try {
-            Answer answer = any.delete(path);
-            if (answer.status() == 409) {
-              assertError(answer, 409, "Claimed", "cannot be cancelled");
-              return false;
-            }
-            assertThat(answer.status()).as("%s", answer).isEqualTo(200);
-            return true;
-          } catch (IOException e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    Answer answer = any.delete(path);
+    if (answer.status() != 200) {
+      assertError(answer, 409, "Claimed", "cancelled only if this attempt fails temporarily");
+    }
   }
 
   @Test

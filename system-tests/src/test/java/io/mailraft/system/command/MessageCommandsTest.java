@@ -124,8 +124,14 @@ class MessageCommandsTest {
     Await.until(ClusterRun.TIMEOUT, "arrival", () -> run.arrived("moved.example") == 5);
 
     String id = defer("bounced.example", 2);
+    assertThat(operation("move", id, "1", "--to", "stuck")).contains("1 of 1 deliveries");
+    assertThat(operation("bounce", id, "1", "--text", "This domain has closed."))
+        .contains("1 of 1 deliveries");
+    assertThat(command("message", "list", "--domain", "bounced.example").text())
+        .contains("r1@bounced.example")
+        .doesNotContain("r0@bounced.example");
     assertThat(operation("bounce", id, "--text", "This domain has closed."))
-        .contains("2 deliveries changed");
+        .contains("2 of 2 deliveries");
     assertThat(command("message", "show", id).text())
         .containsPattern("r1@bounced\\.example +stuck +bounced +1 +554 5\\.7\\.1 This domain")
         .contains("bounced by ann: a test");

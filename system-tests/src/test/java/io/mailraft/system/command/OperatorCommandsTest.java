@@ -186,7 +186,11 @@ class OperatorCommandsTest {
                           + "\n  n[1-3]: final dot: .* to 127\\.0\\.0\\.1 .*, for .*"));
       CommandResult held = run.command("message", "hold", claimed, "--reason", "too late");
       assertThat(held.status()).isEqualTo(1);
-      assertThat(held.text()).contains("unchanged: a node has claimed it for an attempt");
+      assertThat(held.text())
+          .contains("pending: applies unless the attempt ends the delivery")
+          .endsWith(" changed, 1 pending\n");
+      assertThat(run.command("message", "release", claimed, "--reason", "wrong id").text())
+          .containsPattern("1 +r0@claimed.example +changed +claimed");
 
       run.queue("defers.example", 4, "X-Sending-Zone: stuck");
       String id = run.lastId;

@@ -175,10 +175,16 @@ final class EmailEndpoints {
               results.add(row.result());
             });
     if (!results.contains(MessageOperations.Result.DONE)) {
-      throw new ApiException(
-          HttpStatus.CONFLICT,
-          "Ended",
-          "the email cannot be cancelled: it was sent, or is being sent now");
+      // Clients of this API take any success to mean that the recipients get no mail.
+      throw !results.contains(MessageOperations.Result.PENDING)
+          ? new ApiException(
+              HttpStatus.CONFLICT,
+              "Ended",
+              "the email cannot be cancelled: it was sent, or has failed")
+          : new ApiException(
+              HttpStatus.CONFLICT,
+              "Claimed",
+              "the email is being sent; it is cancelled only if this attempt fails temporarily");
     }
     exchange.json(
         HttpStatus.OK, Json.of(Json.object().put("object", "email").put("id", id.toString())));

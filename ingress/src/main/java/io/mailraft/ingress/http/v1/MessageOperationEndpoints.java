@@ -34,7 +34,8 @@ import java.util.Set;
  * ones now. No call releases held mail.
  *
  * <p>An attempt that has started is always completed, because the remote host may already have the
- * message. A call that changes no delivery gets 409 with the reason.
+ * message. A cancellation then applies after the attempt, and the response is 202. A call without
+ * any effect gets 409 with the reason.
  */
 public final class MessageOperationEndpoints {
   private static final int BODY_BYTES_MAX = 4 << 10;
@@ -98,10 +99,11 @@ public final class MessageOperationEndpoints {
     private final Set<Result> successful;
     private final Turn turn = new Turn();
     private long changed;
+    private long pending;
     private long unchanged;
     private boolean anyClaimed;
     private long held;
-    private boolean anyScheduled;
+    private long scheduled;
     private boolean anyOpen;
 
     /**
@@ -116,12 +118,14 @@ public final class MessageOperationEndpoints {
       turn.spend(delivery.row().delivery().getSerializedSize());
       if (successful.contains(delivery.result())) {
         changed++;
+      } else if (delivery.result() == Result.PENDING) {
+        pending++;
       } else {
         unchanged++;
       }
-      anyClaimed |= delivery.result() == Result.CLAIMED;
+      anyClaimed |= delivery.result() == Result.CLAIMED || delivery.result() == Result.SUPERSEDED;
       held += delivery.row().delivery().getState() == DeliveryState.HELD ? 1 : 0;
-      anyScheduled |= delivery.result() == Result.SCHEDULED;
+      scheduled += delivery.result() == Result.SCHEDULED ? 1 : 0;
       anyOpen |= ShardReader.isOpen(delivery.row().delivery());
     }
   }
@@ -180,23 +184,26 @@ public final class MessageOperationEndpoints {
    * Sends the response.
    *
    * @param verb what the call does, for the error message
-   * @throws ApiException if no delivery was changed
+   * @throws ApiException if the call had no effect
    */
   private static void respond(
       HttpCall exchange, MessageId id, Tally tally, String verb, Optional<Instant> sendAt)
       throws IOException {
-    if (tally.changed == 0) {
+    if (tally.changed + tally.pending == 0) {
       throw conflict(tally, verb);
     }
     exchange.json(
-        HttpStatus.OK,
+        tally.pending > 0 ? HttpStatus.ACCEPTED : HttpStatus.OK,
         json -> {
           json.writeStartObject();
           json.writeStringField("id", id.toString());
           json.writeNumberField("changed", tally.changed);
           json.writeNumberField("unchanged", tally.unchanged);
-          if (verb.equals(RETRIED) && tally.held > 0) {
-            json.writeStringField("notice", Operation.heldNotice(tally.held));
+          if (tally.pending > 0) {
+            json.writeNumberField("pending", tally.pending);
+          }
+          if (verb.equals(RETRIED) && tally.held + tally.scheduled > 0) {
+            json.writeStringField("notice", Operation.retryNotice(tally.held, tally.scheduled));
           }
           if (sendAt.isPresent()) {
             json.writeStringField("sendAt", sendAt.get().toString());
@@ -218,7 +225,7 @@ public final class MessageOperationEndpoints {
               + verb
               + "; an operator can release it with \"mailraft message release\"");
     }
-    if (tally.anyScheduled) {
+    if (tally.scheduled > 0) {
       return new ApiException(
           HttpStatus.CONFLICT,
           "Scheduled",

@@ -34,9 +34,12 @@ final class DeliveryOperationEndpoints {
     OpenMessage message = MessageLookup.findForOperation(exchange, access);
     String reason = "cancelled by " + ApiClient.of(exchange, trusted).describe();
     Result result = access.operations(exchange).cancel(message.id(), seq(exchange), reason);
-    if (result == Result.CLAIMED) {
+    if (result == Result.PENDING || result == Result.SUPERSEDED) {
+      // Clients of this API take any success to mean that the recipient gets no mail.
       throw new ApiException(
-          HttpStatus.CONFLICT, "Claimed", "the delivery is being sent and cannot be cancelled");
+          HttpStatus.CONFLICT,
+          "Claimed",
+          "the delivery is being sent; it is cancelled only if this attempt fails temporarily");
     }
     respond(exchange, result);
   }
@@ -62,7 +65,7 @@ final class DeliveryOperationEndpoints {
               : operations.retry(id, seq(exchange), Operation.RETRY.reason(client));
     }
     if (result == Result.HELD) {
-      throw new ApiException(HttpStatus.CONFLICT, "Held", Operation.heldNotice(1));
+      throw new ApiException(HttpStatus.CONFLICT, "Held", Operation.retryNotice(1, 0));
     }
     respond(exchange, result);
   }

@@ -17,9 +17,7 @@ import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.RequestKey;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Validation of records before they enter the log. Every replica applies every record in the log,
@@ -30,11 +28,6 @@ public final class RecordValidator {
   private static final int DELIVERIES_MAX = 10_000;
 
   private static final int REASON_MAX = StoredTexts.TEXT_CHARS_MAX;
-
-  /** Operations that have an effect on a delivery whose claim has just ended. */
-  private static final Set<OperationKind> AFTER_CLAIM =
-      EnumSet.of(
-          OperationKind.HOLD, OperationKind.CANCEL, OperationKind.BOUNCE, OperationKind.MOVE);
 
   private RecordValidator() {}
 
@@ -154,10 +147,6 @@ public final class RecordValidator {
         || operation.getZone().indexOf('\0') >= 0) {
       throw new IllegalArgumentException(
           "invalid zone of an operation: '" + operation.getZone() + "'");
-    }
-    if (operation.getAfterClaim() && !AFTER_CLAIM.contains(operation.getKind())) {
-      throw new IllegalArgumentException(
-          "an operation to " + operation.getKind() + " cannot wait for the end of a claim");
     }
     deliveries(operation.getDeliveriesList(), operation.getReason());
   }
