@@ -31,7 +31,7 @@ final class ChangeMessageRpc {
 
   ChangeMessageResponse handle(ChangeMessageRequest request) throws QueueException {
     MessageId id = MessageId.parse(request.getId());
-    Operation operation = Operation.of(request.getAction());
+    Operation operation = Operation.of(request.getOperation());
     String reason = operation.reason(request.getAuthor() + ": " + request.getReason());
     operations.apply(
         new OperationRequest(
@@ -47,9 +47,10 @@ final class ChangeMessageRpc {
               + " found; the id is unknown, or its record has expired");
     }
     LOG.info(
-        "deliveries changed message={} deliveries={} action=\"{}\"",
+        "deliveries changed message={} deliveries={} operation={} by=\"{}\"",
         id,
         answer.getChanged() + answer.getPending() + answer.getUnchanged(),
+        operation.text(),
         reason);
     return answer.setId(id.toString()).setNotice(Operation.retryNotice(held, scheduled)).build();
   }

@@ -31,7 +31,7 @@ class OperationFailoverTest {
               .selectionOperations()
               .create(
                   CreateOperationRequest.newBuilder()
-                      .setAction("hold")
+                      .setOperation("hold")
                       .setSelection(Selection.newBuilder().addDomains("spring.example"))
                       .setAuthor("ann")
                       .setReason("a test")

@@ -89,9 +89,9 @@ class SelectionOperationsTest {
   }
 
   private static CreateOperationRequest.Builder operation(
-      String action, Selection.Builder selection) {
+      String operation, Selection.Builder selection) {
     return CreateOperationRequest.newBuilder()
-        .setAction(action)
+        .setOperation(operation)
         .setSelection(selection)
         .setAuthor("ann")
         .setReason("a test")
@@ -425,7 +425,7 @@ class SelectionOperationsTest {
     for (Case one :
         List.of(
             new Case(operation("cancel", Selection.newBuilder()), "selection: at least one"),
-            new Case(operation("delete", tag("x")), "action: unknown value 'delete'"),
+            new Case(operation("delete", tag("x")), "operation: unknown value 'delete'"),
             new Case(operation("move", tag("x")), "zone: the new zone is required"),
             new Case(operation("bounce", tag("x")), "text: the reason"),
             new Case(operation("hold", tag("x")).setNotify(true), "notify: only possible"),

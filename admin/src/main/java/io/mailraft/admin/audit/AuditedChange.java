@@ -71,8 +71,8 @@ record AuditedChange(String action, String target, String settings, String reaso
           ? Optional.empty()
           : Optional.of(
               request instanceof StopOperationRequest
-                  ? change("stop " + created.getAction(), target(created), created)
-                  : change(created.getAction(), target(created), created));
+                  ? change("stop " + created.getOperation(), target(created), created)
+                  : change(created.getOperation(), target(created), created));
     }
     return switch (request) {
       // The action of a failed call can be any text. Each action has a limit of entries.
@@ -81,7 +81,7 @@ record AuditedChange(String action, String target, String settings, String reaso
               ? Optional.of(
                   change(
                       words(call.method()),
-                      operation.getAction() + " " + target(operation),
+                      operation.getOperation() + " " + target(operation),
                       operation))
               : Optional.empty();
       case SuspendRequest suspend ->
@@ -93,8 +93,8 @@ record AuditedChange(String action, String target, String settings, String reaso
             "message " + message.getId() + (message.getSeq() == 0 ? "" : " " + message.getSeq());
         yield Optional.of(
             call.error().isEmpty()
-                ? change(message.getAction(), target, message)
-                : change(words(call.method()), message.getAction() + " " + target, message));
+                ? change(message.getOperation(), target, message)
+                : change(words(call.method()), message.getOperation() + " " + target, message));
       }
       case EndSessionsRequest ended when ended.getAccount().isEmpty() ->
           Optional.of(change(words(call.method()), ended.getAll() ? "all" : "operators", ended));

@@ -6,7 +6,7 @@ import { describe } from "./selection.js";
 import { Bar, Choice, Cluster, Dialog, DialogButtons, Field, Problem, ReasonField, Result, State, Text, Time, html, number, openDeliveries, plural, useAction, useRole } from "./ui.js";
 
 /** Button, and what the operation does with the matching deliveries. */
-export const ACTIONS = {
+export const OPERATIONS = {
   retry: ["Retry", "Deferred deliveries are attempted now. Held and scheduled ones are not."],
   hold: ["Hold", "Deliveries are not attempted until they are released."],
   release: ["Release", "Held deliveries are attempted again."],
@@ -21,7 +21,7 @@ const WITHOUT_FILTER = ["retry", "release"];
 const ENDED = ["done", "stopped", "failed"];
 
 export function OperationButtons({ selection, onDone }) {
-  const [action, setAction] = useState();
+  const [kind, setKind] = useState();
   const allowed = useRole("OPERATE");
   const empty = Object.keys(selection).length === 0;
   if (!allowed) {
@@ -30,19 +30,19 @@ export function OperationButtons({ selection, onDone }) {
   return html`
     <div class="toolbar" role="group" aria-label="Operations on all matching deliveries">
       <span class="muted">All matching deliveries:</span>
-      ${Object.entries(ACTIONS).map(
+      ${Object.entries(OPERATIONS).map(
         ([name, [text]]) => html`
-          <button type="button" disabled=${empty && !WITHOUT_FILTER.includes(name)} onClick=${() => setAction(name)}>${text}</button>
+          <button type="button" disabled=${empty && !WITHOUT_FILTER.includes(name)} onClick=${() => setKind(name)}>${text}</button>
         `,
       )}
       ${empty && html`<span class="muted">The other operations need a filter.</span>`}
     </div>
-    ${action &&
+    ${kind &&
     html`<${OperationDialog}
-      action=${action}
+      kind=${kind}
       selection=${selection}
       onClose=${() => {
-        setAction(undefined);
+        setKind(undefined);
         onDone?.();
       }}
     />`}
@@ -61,7 +61,7 @@ export function MoveButton({ text, selection, onDone }) {
     allowed &&
     html`
       <button type="button" onClick=${() => setOpen(true)}>${text}</button>
-      ${open && html`<${OperationDialog} action="move" selection=${selection} onClose=${close} />`}
+      ${open && html`<${OperationDialog} kind="move" selection=${selection} onClose=${close} />`}
     `
   );
 }
@@ -70,20 +70,20 @@ export function MoveButton({ text, selection, onDone }) {
 const otherZone = (zones, { zones: selected = [] }) => zones.find((zone) => !selected.includes(zone.name))?.name ?? "";
 
 /** Dialog that creates an operation, shows what it will change, and runs it after a confirmation. */
-export function OperationDialog({ action, selection, onClose }) {
+export function OperationDialog({ kind, selection, onClose }) {
   const { zones } = useContext(Cluster);
-  const [text, explanation] = ACTIONS[action];
+  const [text, explanation] = OPERATIONS[kind];
   const [operation, setOperation] = useState();
   const [fields, setFields] = useState({ reason: "", text: "", notify: false, zone: otherZone(zones, selection) });
   const { running, error, run } = useAction();
   const change = (name) => (value) => setFields((last) => ({ ...last, [name]: value }));
   const submit = async () => {
-    const request = { action, selection, reason: fields.reason };
-    if (action === "move") {
+    const request = { operation: kind, selection, reason: fields.reason };
+    if (kind === "move") {
       request.zone = fields.zone;
-    } else if (action === "bounce") {
+    } else if (kind === "bounce") {
       request.text = fields.text;
-    } else if (action === "cancel") {
+    } else if (kind === "cancel") {
       request.notify = fields.notify;
     }
     setOperation(await run(() => post(paths.operations(), request)));
@@ -95,11 +95,11 @@ export function OperationDialog({ action, selection, onClose }) {
     <${Dialog} title=${`${text} deliveries`} onClose=${onClose} onSubmit=${submit}>
       <p>${explanation}</p>
       <${Conditions} selection=${selection} />
-      ${action === "move" &&
+      ${kind === "move" &&
       html`<${Choice} label="New zone" value=${fields.zone} options=${zones.map((zone) => zone.name)} onChange=${change("zone")} />`}
-      ${action === "bounce" &&
+      ${kind === "bounce" &&
       html`<${Field} label="Text for the senders" value=${fields.text} onInput=${change("text")} required maxlength="500" />`}
-      ${action === "cancel" &&
+      ${kind === "cancel" &&
       html`
         <label class="check">
           <input type="checkbox" checked=${fields.notify} onChange=${(event) => change("notify")(event.currentTarget.checked)} />

@@ -98,7 +98,7 @@ function Remedy({ kind, id, delivery, onDone }) {
     <${ReasonButton}
       text=${kind === "release" ? "Release" : "Retry now"}
       tone="primary"
-      action=${(reason) => post(paths.messageOperations(id), { action: kind, seq: delivery.seq, reason })}
+      action=${(reason) => post(paths.messageOperations(id), { operation: kind, seq: delivery.seq, reason })}
       onDone=${onDone}
     />
   `;
@@ -112,7 +112,7 @@ function CancelButton({ id, delivery, onDone }) {
       <${ReasonButton}
         text="Cancel delivery"
         explanation="The recipient does not get the message, unless an attempt is in progress and succeeds. The sender gets no notification."
-        action=${(reason) => post(paths.messageOperations(id), { action: "cancel", seq: delivery.seq, reason })}
+        action=${(reason) => post(paths.messageOperations(id), { operation: "cancel", seq: delivery.seq, reason })}
         onDone=${onDone}
       />
     `

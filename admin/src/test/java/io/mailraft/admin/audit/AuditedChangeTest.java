@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class AuditedChangeTest {
   private static final CreateOperationRequest MOVE =
       CreateOperationRequest.newBuilder()
-          .setAction("move")
+          .setOperation("move")
           .setSelection(
               Selection.newBuilder().addZones("bulk").addSources("192.0.2.10").setOlderThan("2h"))
           .setZone("backup")
@@ -84,7 +84,7 @@ class AuditedChangeTest {
   void an_operation_on_a_message_has_the_word_of_its_command() {
     ChangeMessageRequest request =
         ChangeMessageRequest.newBuilder()
-            .setAction("release")
+            .setOperation("release")
             .setId("7")
             .setSeq(2)
             .setReason("checked")

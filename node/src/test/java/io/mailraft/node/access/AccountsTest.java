@@ -434,7 +434,7 @@ class AccountsTest extends SendApiCase {
     String login = "Bearer " + addKey("inventive").getSecret();
     for (String action : List.of("remove account", "x".repeat(100_000))) {
       String operation =
-          "{\"action\": \"%s\", \"run\": true, \"reason\": \"invented\"}".formatted(action);
+          "{\"operation\": \"%s\", \"run\": true, \"reason\": \"invented\"}".formatted(action);
       assertThat(post("operations", operation, login)).isEqualTo(400);
     }
     await("the failed calls in the audit log", () -> audit("invented").size() == 2);

@@ -171,7 +171,7 @@ class SigningTest {
     try {
       Reply forwarded = node.send(OPEN, "", STRANGER, "moved@returned.example", BOSS);
       String move =
-          "{'action': 'move', 'zone': 'plain', 'selection': {'zones': ['returned']}, 'reason': 'test', 'run': true}";
+          "{'operation': 'move', 'zone': 'plain', 'selection': {'zones': ['returned']}, 'reason': 'test', 'run': true}";
       assertThat(node.http("auditor", "/v1/admin/operations", move).body()).contains("\"id\"");
       assertThat(node.arrived(id(forwarded)).mailFrom()).isEqualTo(STRANGER);
       assertThat(node.signers(forwarded)).containsExactly(PROVIDER);

@@ -182,7 +182,7 @@ class AdminApiTest {
   }
 
   @Test
-  void a_request_without_a_valid_target_or_action_gets_the_valid_ones() throws Exception {
+  void a_request_without_a_valid_target_or_operation_gets_the_valid_ones() throws Exception {
     assertProblem(
         call("operator", "POST", "/v1/admin/suspensions", "{\"reason\": \"x\"}"),
         400,
@@ -190,7 +190,7 @@ class AdminApiTest {
         "zone, domain, site, source and account");
     String path = "/v1/admin/messages/" + "0".repeat(18) + "/operations";
     assertProblem(
-        call("operator", "POST", path, "{\"action\": \"resume\", \"reason\": \"x\"}"),
+        call("operator", "POST", path, "{\"operation\": \"resume\", \"reason\": \"x\"}"),
         400,
         "InvalidArgument",
         "hold, release, retry, move, bounce, cancel");

@@ -153,8 +153,8 @@ public final class MessageCommand extends AdminCommand {
     return apply(operation("bounce").setText(text), target, false);
   }
 
-  private static CreateOperationRequest.Builder operation(String action) {
-    return CreateOperationRequest.newBuilder().setAction(action);
+  private static CreateOperationRequest.Builder operation(String name) {
+    return CreateOperationRequest.newBuilder().setOperation(name);
   }
 
   /** Changes one message at once, or a selection in the background. */
@@ -192,7 +192,7 @@ public final class MessageCommand extends AdminCommand {
     }
     ChangeMessageRequest request =
         ChangeMessageRequest.newBuilder()
-            .setAction(operation.getAction())
+            .setOperation(operation.getOperation())
             .setZone(operation.getZone())
             .setText(operation.getText())
             .setNotify(operation.getNotify())
@@ -255,12 +255,19 @@ public final class MessageCommand extends AdminCommand {
           } else {
             ConsoleText.Table table =
                 new ConsoleText.Table(
-                    "ID", "CREATED", "ACTION", "STATE", "MATCHING", "CHANGED", "AUTHOR", "REASON");
+                    "ID",
+                    "CREATED",
+                    "OPERATION",
+                    "STATE",
+                    "MATCHING",
+                    "CHANGED",
+                    "AUTHOR",
+                    "REASON");
             for (QueueOperation operation : response.getOperationsList()) {
               table.row(
                   operation.getId(),
                   ConsoleText.time(operation.getCreatedMillis()),
-                  operation.getRequest().getAction(),
+                  operation.getRequest().getOperation(),
                   operation.getState(),
                   operation.getMatching(),
                   operation.getChanged(),

@@ -94,7 +94,8 @@ final class OperationDialog {
         || operation.getMatching() == 1
         || terminal.confirms(
             "%s %,d deliveries?"
-                .formatted(ConsoleText.capitalized(request.getAction()), operation.getMatching()));
+                .formatted(
+                    ConsoleText.capitalized(request.getOperation()), operation.getMatching()));
   }
 
   private int refuse() {

@@ -45,7 +45,7 @@ public enum Operation {
     List<String> names = Arrays.stream(values()).map(Operation::text).toList();
     if (!names.contains(name)) {
       throw new IllegalArgumentException(
-          "action: unknown value '" + name + "'; expected " + String.join(", ", names));
+          "operation: unknown value '" + name + "'; expected " + String.join(", ", names));
     }
     return values()[names.indexOf(name)];
   }

@@ -173,10 +173,10 @@ final class OperationTask {
   /**
    * Returns what a request does with the deliveries of its selection.
    *
-   * @throws IllegalArgumentException if the action or one of its parameters is invalid
+   * @throws IllegalArgumentException if the operation or one of its parameters is invalid
    */
   static OperationRequest parameters(CreateOperationRequest request) {
-    Operation operation = Operation.of(request.getAction());
+    Operation operation = Operation.of(request.getOperation());
     return new OperationRequest(
         operation,
         operation.reason(request.getAuthor() + ": " + request.getReason()),
@@ -186,7 +186,7 @@ final class OperationTask {
   }
 
   /** Returns a test for the deliveries that a request changes, if they match the selection. */
-  private Predicate<Row> changedBy(OperationRequest action) {
+  private Predicate<Row> changedBy(OperationRequest parameters) {
     // Operations that become pending later have followed this one.
     Map<DeliveryId, OperationKind> pending = new HashMap<>();
     for (RaftGroupHandle shard : shards) {
@@ -194,12 +194,13 @@ final class OperationTask {
           .pendingOperations()
           .forEach((delivery, operation) -> pending.put(delivery, operation.getKind()));
     }
-    return row -> action.changes(row.delivery(), Optional.ofNullable(pending.get(row.id())));
+    return row -> parameters.changes(row.delivery(), Optional.ofNullable(pending.get(row.id())));
   }
 
   /** Returns whether a retry finds a delivery that was attempted since the retry began to run. */
-  private static boolean isRetried(Row row, OperationRequest action, StoredOperation operation) {
-    return action.operation() == Operation.RETRY
+  private static boolean isRetried(
+      Row row, OperationRequest parameters, StoredOperation operation) {
+    return parameters.operation() == Operation.RETRY
         && row.delivery().getLastMillis() >= operation.getRunMillis();
   }
 
@@ -216,10 +217,10 @@ final class OperationTask {
 
   private void count(StoredOperation operation) throws QueueException, InterruptedException {
     CreateOperationRequest request = operation.getOperation().getRequest();
-    OperationRequest action = parameters(request);
+    OperationRequest parameters = parameters(request);
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
-    Predicate<Row> changes = changedBy(action);
+    Predicate<Row> changes = changedBy(parameters);
     QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis());
     boolean countsDelivered =
         request.getSelection().getTagsCount() + request.getSelection().getMessagesCount() > 0;
@@ -242,7 +243,7 @@ final class OperationTask {
         }
         if (changes.test(row) && selection.matches(row)) {
           tally.add(row);
-        } else if (action.operation() == Operation.RETRY && selection.matches(row)) {
+        } else if (parameters.operation() == Operation.RETRY && selection.matches(row)) {
           held += DeliverySelection.state(row) == State.HELD ? 1 : 0;
           scheduled += DeliverySelection.state(row) == State.DEFERRED ? 1 : 0;
         }
@@ -290,10 +291,10 @@ final class OperationTask {
 
   private void execute(StoredOperation operation) throws QueueException, InterruptedException {
     CreateOperationRequest request = operation.getOperation().getRequest();
-    OperationRequest action = parameters(request);
+    OperationRequest parameters = parameters(request);
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(shards, selection);
-    Predicate<Row> changes = changedBy(action);
+    Predicate<Row> changes = changedBy(parameters);
     double rate = rate(operation);
     int batch = (int) Math.clamp(Math.ceil(rate), 1, BATCH);
     checked = operation.getOperation().getChecked();
@@ -307,7 +308,7 @@ final class OperationTask {
       List<Row> rows =
           step.rows().stream()
               .filter(row -> isOlder(row, operation))
-              .filter(row -> changes.test(row) && !isRetried(row, action, operation))
+              .filter(row -> changes.test(row) && !isRetried(row, parameters, operation))
               .filter(selection::matches)
               .toList();
       for (int start = 0; start < rows.size(); start += batch) {
@@ -316,7 +317,7 @@ final class OperationTask {
           return;
         }
         List<Row> part = rows.subList(start, Math.min(rows.size(), start + batch));
-        pace.write(() -> change(part, action));
+        pace.write(() -> change(part, parameters));
         if (rate < Double.MAX_VALUE) {
           TimeUnit.MILLISECONDS.sleep((long) (1000 * part.size() / rate)); // Limits the rate.
         }
@@ -334,7 +335,7 @@ final class OperationTask {
         }
       }
     }
-    awaitClaims(action);
+    awaitClaims(parameters);
     // Deliveries that ended after they were counted are not among the rows above.
     unchanged =
         Math.max(unchanged, operation.getOperation().getMatching() - changed - claimed.size());
@@ -342,10 +343,10 @@ final class OperationTask {
         OperationState.DONE,
         state -> state.setChecked(state.getTotal()).setInDelivery(claimed.size()));
     LOG.info(
-        "operation on a selection done id={} action={} changed={} unchanged={} author=\"{}\""
+        "operation on a selection done id={} operation={} changed={} unchanged={} author=\"{}\""
             + " reason=\"{}\"",
         id,
-        request.getAction(),
+        request.getOperation(),
         changed,
         unchanged,
         request.getAuthor(),
@@ -367,12 +368,12 @@ final class OperationTask {
   }
 
   /** Changes a batch, with one log record for each shard. */
-  private void change(List<Row> rows, OperationRequest action)
+  private void change(List<Row> rows, OperationRequest parameters)
       throws QueueException, InterruptedException {
     Map<Integer, DeliveryOperation.Builder> records = new HashMap<>();
     for (Row row : rows) {
       records
-          .computeIfAbsent(row.id().message().shard(), _ -> action.toRecord())
+          .computeIfAbsent(row.id().message().shard(), _ -> parameters.toRecord())
           .addDeliveries(
               DeliveryRef.newBuilder()
                   .setId(row.id().message().toByteString())
@@ -386,9 +387,9 @@ final class OperationTask {
         case ApplyResult.Accepted(long index, long done) -> {
           long applied = done;
           long waiting = 0;
-          if (done < record.getDeliveriesCount() && !action.operation().queues()) {
+          if (done < record.getDeliveriesCount() && !parameters.operation().queues()) {
             awaitApplied(shards.get(entry.getKey()), index);
-            Reached reached = watchClaims(record, action);
+            Reached reached = watchClaims(record, parameters);
             waiting = reached.claimed();
             applied = Math.max(done, reached.changed());
           }
@@ -405,7 +406,7 @@ final class OperationTask {
   private record Reached(long claimed, long changed) {}
 
   /** Watches the deliveries of a record that are claimed. Some claims may have ended since. */
-  private Reached watchClaims(DeliveryOperation record, OperationRequest action) {
+  private Reached watchClaims(DeliveryOperation record, OperationRequest parameters) {
     long waiting = 0;
     long done = 0;
     for (DeliveryRef ref : record.getDeliveriesList()) {
@@ -416,7 +417,7 @@ final class OperationTask {
           claimed.add(delivery);
           waiting++;
         }
-      } else if (row.filter(ended -> action.isFulfilledBy(ended.delivery())).isPresent()) {
+      } else if (row.filter(ended -> parameters.isFulfilledBy(ended.delivery())).isPresent()) {
         done++;
       }
     }
@@ -442,7 +443,8 @@ final class OperationTask {
   /**
    * Waits for attempts in progress, and counts which of them the operation has changed after all.
    */
-  private void awaitClaims(OperationRequest action) throws QueueException, InterruptedException {
+  private void awaitClaims(OperationRequest parameters)
+      throws QueueException, InterruptedException {
     long end = System.nanoTime() + CLAIMS_WAIT.toNanos();
     while (!claimed.isEmpty() && System.nanoTime() - end < 0 && continues(OperationState.RUNNING)) {
       for (Iterator<DeliveryId> each = claimed.iterator(); each.hasNext(); ) {
@@ -450,7 +452,7 @@ final class OperationTask {
             row(each.next()).filter(row -> !row.claimed()).map(PageBuilder.Row::delivery);
         if (ended.isPresent()) {
           each.remove();
-          if (action.isFulfilledBy(ended.get())) {
+          if (parameters.isFulfilledBy(ended.get())) {
             changed++;
           } else {
             unchanged++;

@@ -137,9 +137,9 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
         .setCreatedMillis(now);
     store.put(operation.build());
     LOG.info(
-        "operation on a selection created id={} action={} author=\"{}\" reason=\"{}\"",
+        "operation on a selection created id={} operation={} author=\"{}\" reason=\"{}\"",
         operation.getOperation().getId(),
-        request.getAction(),
+        request.getOperation(),
         request.getAuthor(),
         request.getReason());
     return operation.getOperation();
@@ -152,11 +152,11 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   }
 
   private void check(CreateOperationRequest request) {
-    Operation action = OperationTask.parameters(request).operation();
+    Operation operation = OperationTask.parameters(request).operation();
     DeliverySelection selection = DeliverySelection.of(request.getSelection(), clock.millis());
-    if (!action.queues() && request.getSelection().equals(Selection.getDefaultInstance())) {
+    if (!operation.queues() && request.getSelection().equals(Selection.getDefaultInstance())) {
       throw new IllegalArgumentException(
-          "selection: at least one condition is required to " + request.getAction() + " mail");
+          "selection: at least one condition is required to " + request.getOperation() + " mail");
     }
     if (selection.includesEnded()) {
       throw new IllegalArgumentException(
@@ -251,7 +251,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
       var _ =
           create(
               CreateOperationRequest.newBuilder()
-                  .setAction("retry")
+                  .setOperation("retry")
                   .setSelection(selection)
                   .setAuthor(author)
                   .setReason(target + " resumed: " + reason)
@@ -273,7 +273,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
       var _ =
           create(
               CreateOperationRequest.newBuilder()
-                  .setAction("move")
+                  .setOperation("move")
                   .setSelection(Selection.newBuilder().addAllZones(removedZones).addStates("held"))
                   .setZone(zone)
                   .setAuthor(author)

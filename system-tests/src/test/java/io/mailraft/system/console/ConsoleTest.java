@@ -185,7 +185,7 @@ class ConsoleTest {
     console.call(
         "POST",
         "operations",
-        "{'action': 'cancel', 'selection': {'tags': ['spring']}, 'reason': 'wrong price'}");
+        "{'operation': 'cancel', 'selection': {'tags': ['spring']}, 'reason': 'wrong price'}");
   }
 
   @Test

@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { paths, post } from "../api.js";
 import { useCall } from "../live.js";
-import { ACTIONS, Conditions, OperationDetails } from "../operations.js";
+import { OPERATIONS, Conditions, OperationDetails } from "../operations.js";
 import { ActionsHeader, Dialog, Empty, Problem, Result, State, Table, Text, Time, html, number, useAction, useRole, useSteadyRows } from "../ui.js";
 import { QueueTabs } from "./queue.js";
 
@@ -38,7 +38,7 @@ function OperationTable({ operations, onChange }) {
         ${rows.map(
           (operation) => html`
             <tr key=${operation.id}>
-              <th><button type="button" class="link" onClick=${() => setShown(operation.id)}>${(ACTIONS[operation.request.action] ?? [operation.request.action])[0]}</button></th>
+              <th><button type="button" class="link" onClick=${() => setShown(operation.id)}>${(OPERATIONS[operation.request.operation] ?? [operation.request.operation])[0]}</button></th>
               <td><${Conditions} selection=${operation.request.selection} /></td>
               <td><${State} value=${operation.state} /></td>
               <td class="number">${number(operation.changed)} of ${number(operation.matching)}</td>
