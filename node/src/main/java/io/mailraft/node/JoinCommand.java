@@ -1,6 +1,7 @@
 package io.mailraft.node;
 
 import io.mailraft.api.member.JoinRequest;
+import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.MembershipFile;
@@ -8,11 +9,14 @@ import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.recovery.StoppedQueue;
 import io.mailraft.security.join.ClusterJoin;
+import java.io.Console;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -24,38 +28,86 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** The command {@code mailraft node join}, on a machine whose node is stopped or new. */
-final class JoinCommand {
-  static final String HELP =
-      """
-      Usage: mailraft node join [--token-file FILE] [--name NAME] [--address HOST:PORT]
-                                [--replace NAME] [-d DIR | -c FILE]
-      Makes this machine a node of the cluster that created the token ("mailraft node
-      token"). Writes the settings and keys from the cluster to the data directory.
-      Start the node afterwards. If interrupted, run the command again.
-        --token-file FILE   file with the token; without it, the command asks for the
-                            token, or reads it from standard input
-        --name NAME         name of the new node; without it, the cluster chooses one
-        --address HOST:PORT address of this machine for the other nodes; without it,
-                            the one from which it reaches them, and port 7100
-        --replace NAME      remove this dead node when the new one has copied all data;
-                            a node that has lost its data can replace itself
-        -d, --directory DIR, -c, --config FILE
-                            the node's settings, as for "mailraft start"
-        -h, --help          this text
-      Exit status: 0 if the node can be started, 2 for a wrong command line, 74 if the
-      cluster refuses or cannot be reached, 78 for invalid settings.
-      """;
+@Command(
+    name = "join",
+    customSynopsis = {
+      "mailraft node join [--token-file FILE] [--name NAME]",
+      "         [--address HOST:PORT] [--replace NAME] [-d DIR | -c FILE]"
+    },
+    description =
+        "Makes this machine a node of the cluster that created the token (\"mailraft node token\"). Writes the settings and keys from the cluster to the data directory. Start the node afterwards. If interrupted, run the command again.",
+    footer =
+        "Exit status: 0 if the node can be started, 2 for a wrong command line, 74 if the cluster refuses or cannot be reached, 78 for invalid settings.")
+final class JoinCommand extends LocalCommand {
+  private static final int TOKEN_CHARS_MAX = 4096;
 
   /** Settings that come from the cluster. */
   private static final Set<String> RECEIVED =
       Set.of("cluster.name", "cluster.shards", "cluster.replicas");
 
-  private JoinCommand() {}
+  @Option(
+      names = "--token-file",
+      paramLabel = "FILE",
+      description =
+          "File with the token. Without it, the command asks for the token, or reads it from standard input.")
+  private Optional<Path> tokenFile = Optional.empty();
+
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description = "Name of the new node. Without it, the cluster chooses one.")
+  private Optional<String> name = Optional.empty();
+
+  @Option(
+      names = "--address",
+      paramLabel = "HOST:PORT",
+      description =
+          "Address of this machine for the other nodes. Without it, the one from which it reaches them, and port 7100.")
+  private Optional<HostPort> ownAddress = Optional.empty();
+
+  @Option(
+      names = "--replace",
+      paramLabel = "NAME",
+      description =
+          "Removes this dead node when the new one has copied all data. A node that has lost its data can replace itself.")
+  private Optional<String> replaced = Optional.empty();
+
+  @Override
+  void readOptions(List<String> options) {
+    // First, because other errors quote the argument.
+    if (options.stream().anyMatch(ClusterJoin::isToken)) {
+      throw new IllegalArgumentException(
+          "the join token must not be an argument, because other users can see arguments; omit it,"
+              + " and the command asks for it, or use --token-file FILE");
+    }
+    super.readOptions(options);
+  }
+
+  @Override
+  int run(LoadedConfig loaded, PrintStream out, PrintStream err)
+      throws ConfigException, IOException, InterruptedException {
+    var _ = RunAsUser.check(loaded.config().node());
+    LoggingSetup logs = LoggingSetup.apply(loaded.config().log());
+    boolean isReturning;
+    try {
+      isReturning = join(loaded, out);
+    } catch (IllegalArgumentException e) {
+      err.println("mailraft: " + e.getMessage());
+      return USAGE;
+    } finally {
+      logs.close();
+    }
+    return isReturning
+        ? RejoinCommand.rejoin(ConfigLoader.load(sources()).config(), false, out)
+        : OK;
+  }
 
   /**
-   * Runs the command.
+   * Joins the cluster.
    *
    * @return whether this machine was a node of the cluster before and has lost its data, so that it
    *     must rejoin
@@ -63,18 +115,17 @@ final class JoinCommand {
    * @throws ConfigException if settings of this machine contradict the join
    * @throws IOException if the machine cannot join; the message says why
    */
-  static boolean run(LoadedConfig loaded, JoinOptions options, PrintStream out)
+  private boolean join(LoadedConfig loaded, PrintStream out)
       throws IOException, ConfigException, InterruptedException {
     MailraftConfig config = loaded.config();
     Path data = config.node().dataDir();
     refuseSecondJoin(config);
     Optional<Setting> id = given(loaded, "node.id");
-    refuseContradictions(loaded, id, options);
-    String token = options.readToken();
+    refuseContradictions(loaded, id);
+    String token = readToken();
     DataDirectory.prepare(data);
     try (DataDirectoryLock _ = DataDirectoryLock.take(data)) {
-      HostPort address =
-          options.address().isPresent() ? options.address().get() : ClusterJoin.ownAddress(token);
+      HostPort address = ownAddress.isPresent() ? ownAddress.get() : ClusterJoin.ownAddress(token);
       checkAddress(address);
       refuseToLoseMail(config, out);
       MembershipFile received =
@@ -88,21 +139,17 @@ final class JoinCommand {
                       .build(),
                   InstantSource.system(),
                   out::println)
-              .join(
-                  token,
-                  options.name().or(() -> id.map(Setting::value)),
-                  address,
-                  options.replaced());
+              .join(token, name.or(() -> id.map(Setting::value)), address, replaced);
       Set<String> others = new TreeSet<>(received.peers().keySet());
       others.remove(received.node());
       out.println(
           "this machine is node %s of cluster %s, with %s"
               .formatted(received.node(), received.cluster(), String.join(", ", others)));
-      if (options.replaced().filter(received.node()::equals).isPresent()) {
+      if (replaced.filter(received.node()::equals).isPresent()) {
         return true;
       }
     }
-    out.println("start it with: " + startCommand(options.node().file()));
+    out.println("start it with: " + startCommand());
     out.println(
         "it then copies the queue from the other nodes; \"mailraft status\" shows the progress");
     return false;
@@ -151,16 +198,15 @@ final class JoinCommand {
                     && !setting.origin().startsWith(received));
   }
 
-  private static void refuseContradictions(
-      LoadedConfig loaded, Optional<Setting> id, JoinOptions options) throws ConfigException {
-    if (id.isPresent()
-        && options.name().filter(name -> !name.equals(id.get().value())).isPresent()) {
+  private void refuseContradictions(LoadedConfig loaded, Optional<Setting> id)
+      throws ConfigException {
+    if (id.isPresent() && name.filter(given -> !given.equals(id.get().value())).isPresent()) {
       throw new ConfigException(
           id.get().origin()
               + ": node.id is "
               + id.get().value()
               + ", and --name "
-              + options.name().get()
+              + name.get()
               + "; remove one of them");
     }
     List<Setting> contradictions =
@@ -191,20 +237,38 @@ final class JoinCommand {
     }
   }
 
-  /** Returns the command that starts the node. */
-  static String startCommand(Optional<Path> settings) {
-    Path current = Path.of("").toAbsolutePath();
-    return settings
-        .map(
-            file -> {
-              if (file.startsWith("/etc/mailraft")) {
-                return "systemctl start mailraft";
-              }
-              // The script replaces -d by -c, and changes to the directory.
-              return current.equals(file.getParent())
-                  ? "mailraft start -d " + current
-                  : "mailraft start -c " + file;
-            })
-        .orElse("mailraft start");
+  /**
+   * Reads the token from the file, the terminal or standard input.
+   *
+   * @throws IllegalArgumentException if there is none
+   */
+  @SuppressWarnings("SystemConsoleNull") // Since JDK 25, it is null again without a terminal.
+  private String readToken() throws IOException {
+    String token;
+    Console console = System.console();
+    if (tokenFile.isPresent() && !tokenFile.get().toString().equals("-")) {
+      try (InputStream in = Files.newInputStream(tokenFile.get())) {
+        token = firstLine(in);
+      }
+    } else if (console != null && console.isTerminal()) {
+      char[] typed = console.readPassword("Join token: ");
+      token = typed == null ? "" : new String(typed);
+    } else {
+      token = firstLine(System.in);
+    }
+    if (token.isBlank()) {
+      throw new IllegalArgumentException(
+          "the join token is missing; \"mailraft node token\" on a running node prints one; give it"
+              + " on standard input, or with --token-file FILE");
+    }
+    return token.strip();
+  }
+
+  private static String firstLine(InputStream in) throws IOException {
+    StringBuilder line = new StringBuilder();
+    for (int c = in.read(); c >= 0 && c != '\n' && line.length() < TOKEN_CHARS_MAX; c = in.read()) {
+      line.append((char) c);
+    }
+    return line.toString();
   }
 }

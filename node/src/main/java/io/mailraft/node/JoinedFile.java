@@ -1,6 +1,7 @@
 package io.mailraft.node;
 
 import io.mailraft.config.ConfigLoader;
+import io.mailraft.config.ConfigSources;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.problem.ConfigException;
@@ -34,22 +35,22 @@ final class JoinedFile {
    * @param err receives a warning if the file cannot be written
    * @throws ConfigException if the settings are invalid
    */
-  static void write(NodeOptions options, PrintStream err) throws ConfigException {
-    MailraftConfig config = ConfigLoader.load(options.sources()).config();
+  static void write(Optional<Path> settings, PrintStream err) throws ConfigException {
+    MailraftConfig config = ConfigLoader.load(ConfigSources.of(settings)).config();
     if (!Files.isReadable(MembershipFile.in(config.node().dataDir()))) {
       return;
     }
     String consequence =
         "if its data directory is lost or not mounted, this node will start a new cluster and accept"
             + " mail";
-    if (options.file().isEmpty()) {
+    if (settings.isEmpty()) {
       err.println(
           "mailraft: warning: there is no settings file, so "
               + consequence
               + "; to prevent this, create one, and repeat this command with -c FILE");
       return;
     }
-    Path file = of(options.file().get());
+    Path file = of(settings.get());
     try {
       if (Files.exists(file) && Files.readString(file).strip().equals(config.node().id())) {
         return;

@@ -1,7 +1,12 @@
 package io.mailraft.node;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.recovery.Recovery;
@@ -12,54 +17,74 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** The command {@code mailraft node recover}, on a machine whose node is stopped. */
-final class RecoverCommand {
-  static final String HELP =
-      """
-      Usage: mailraft node recover [--without NAMES [--suspend]] [-d DIR | -c FILE]
-      Continues a cluster whose other nodes are lost, with the data of this stopped
-      node. Without --without, only shows how new this data is. Use it if a majority
-      of the disks is lost. Otherwise, "mailraft node rejoin" repairs a node.
-        --without n1,n3     continue without these nodes: all others of the cluster.
-                            They are removed, and cannot return with their data.
-        --suspend           suspend all zones with undelivered mail, so that you can
-                            check the queue before mail is sent again
-        -d, --directory DIR, -c, --config FILE
-                            the node's settings, as for "mailraft start"
-        -h, --help          this text
-      Exit status: 0 if the data was shown or the node can be started, 2 for a wrong
-      command line, 74 if other nodes run, or a file or disk cannot be used, 78 for
-      invalid settings.
-      """;
+@Command(
+    name = "recover",
+    customSynopsis = "mailraft node recover [--without NAMES [--suspend]] [-d DIR | -c FILE]",
+    description =
+        "Continues a cluster whose other nodes are lost, with the data of this stopped node. Without --without, only shows how new this data is. Use it if a majority of the disks is lost. Otherwise, \"mailraft node rejoin\" repairs a node.",
+    footer =
+        "Exit status: 0 if the data was shown or the node can be started, 2 for a wrong command line, 74 if other nodes run, or a file or disk cannot be used, 78 for invalid settings.")
+final class RecoverCommand extends LocalCommand {
+  @Option(
+      names = "--without",
+      paramLabel = "NAMES",
+      description =
+          "Continues without these nodes, like n1,n3: all others of the cluster. They are removed, and cannot return with their data.")
+  private String lostNames = "";
 
-  private RecoverCommand() {}
+  @Option(
+      names = "--suspend",
+      description =
+          "Suspends all zones with undelivered mail, so that you can check the queue before mail is sent again.")
+  private boolean suspend;
 
-  /**
-   * Runs the command.
-   *
-   * @throws IllegalArgumentException if the lost nodes are not all others
-   * @throws IOException if another node runs, or the data cannot be used; the message says why
-   */
-  static void run(MailraftConfig config, RecoverOptions options, PrintStream out)
-      throws IOException {
+  @Override
+  void readOptions(List<String> options) {
+    super.readOptions(options);
+    if (suspend && lostNodes().isEmpty() && !asksHelp()) {
+      throw new IllegalArgumentException("--suspend needs --without");
+    }
+  }
+
+  private Set<String> lostNodes() {
+    return Set.copyOf(
+        Splitter.on(CharMatcher.anyOf(", ")).omitEmptyStrings().splitToList(lostNames.strip()));
+  }
+
+  @Override
+  int run(LoadedConfig loaded, PrintStream out, PrintStream err)
+      throws ConfigException, IOException {
+    var _ = RunAsUser.check(loaded.config().node());
+    JoinedFile.check(file(), loaded.config());
+    LoggingSetup logs = LoggingSetup.apply(loaded.config().log());
     try {
-      recover(config, options, out);
+      recover(loaded.config(), lostNodes(), out);
+      return OK;
+    } catch (IllegalArgumentException e) {
+      err.println("mailraft: " + e.getMessage());
+      return USAGE;
     } catch (CorruptStoreException e) {
       throw new IOException(
           e.damage() + "; check the disk, and use another remaining node or a backup", e);
     } catch (ApplyException e) {
       throw new IOException(e.getMessage(), e);
+    } finally {
+      logs.close();
     }
   }
 
-  private static void recover(MailraftConfig config, RecoverOptions options, PrintStream out)
+  private void recover(MailraftConfig config, Set<String> without, PrintStream out)
       throws IOException {
     QueueSettings settings = Node.settings(config);
     String node = config.node().id();
-    String start = JoinCommand.startCommand(options.node().file());
+    String start = startCommand();
     DataDirectory.prepare(config.node().dataDir());
     try (DataDirectoryLock _ = DataDirectoryLock.take(config.node().dataDir());
         Recovery recovery = Recovery.open(settings, InstantSource.system())) {
@@ -68,7 +93,7 @@ final class RecoverCommand {
         out.println("node " + node + " is the only member of its cluster; start it with: " + start);
         return;
       }
-      if (!options.without().isEmpty() && !options.without().equals(others.keySet())) {
+      if (!without.isEmpty() && !without.equals(others.keySet())) {
         throw new IllegalArgumentException(
             "--without: the other nodes of the cluster are " + String.join(",", others.keySet()));
       }
@@ -77,18 +102,18 @@ final class RecoverCommand {
       if (!running.isEmpty()) {
         throw new IOException(refusal(running, others));
       }
-      if (options.without().isEmpty()) {
+      if (without.isEmpty()) {
         out.println();
         out.println("Nothing was changed. No other node answers. If they are lost, make sure that");
         out.println("they do not start again, and repeat this command with:");
         out.println("  --without " + String.join(",", others.keySet()));
         return;
       }
-      Path previous = recovery.complete(options.suspend(), System.getProperty("user.name", ""));
+      Path previous = recovery.complete(suspend, System.getProperty("user.name", ""));
       out.println();
       out.println("node " + node + " is now the only member of the cluster");
       out.println("previous data moved to " + previous);
-      if (options.suspend()) {
+      if (suspend) {
         out.println("suspended zones: " + String.join(", ", recovery.zones()));
       }
       out.println("start it with: " + start);

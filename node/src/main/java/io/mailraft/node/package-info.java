@@ -3,10 +3,11 @@
  *
  * <h2>Purpose</h2>
  *
- * {@code Main} parses the command line and reads the settings. {@code Node} opens the queue, and
- * creates the delivery engine and one object for each other module, like {@code PolicyModule}. Then
- * it starts the queue with their callbacks. It starts and stops all parts in a fixed order. The
- * package {@code adapter} connects the queue to delivery, because neither module imports the other.
+ * {@code Main} reads the settings and runs a {@code LocalCommand}, like {@code StartCommand}.
+ * {@code Node} opens the queue, and creates the delivery engine and one object for each other
+ * module, like {@code PolicyModule}. Then it starts the queue with their callbacks. It starts and
+ * stops all parts in a fixed order. The package {@code adapter} connects the queue to delivery,
+ * because neither module imports the other.
  *
  * <h2>Invariants</h2>
  *

@@ -12,6 +12,7 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Output and exit status of commands that do not start a node. */
@@ -42,6 +43,39 @@ class MainTest {
     assertThat(err.toString(StandardCharsets.UTF_8))
         .startsWith(
             "mailraft: unknown option --confg; did you mean --config?\nusage: mailraft start");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"node join", "node rejoin", "node recover"})
+  void each_command_has_its_own_help(String command) {
+    assertThat(run((command + " --unknown -h").split(" ", -1))).isZero();
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .startsWith("Usage: mailraft " + command + " [")
+        .contains("-d, --directory DIR", "Exit status: 0");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          start -c                             | --config needs a value
+          start -c a --config b                | two settings files; give one -c FILE or one -d DIR
+          start --config=a                     | unknown option --config=a;
+          start -ca                            | unknown option -ca;
+          start @pom.xml                       | unknown option @pom.xml;
+          start -d a                           | -d needs the script mailraft
+          start --sink a:1 --sink a:2          | --sink is given twice
+          start --sink a:0                     | the port of a:0 is 0
+          node join --nme n2                   | unknown option --nme; did you mean --name?
+          node join --token-file - --name      | --name needs a value
+          node rejoin --sink a:1               | --sink is an option of mailraft start
+          node recover --suspend               | --suspend needs --without
+          node repair                          | unknown command node repair
+          """)
+  void a_wrong_command_line_is_refused_with_2_and_the_reason(String command, String reason) {
+    assertThat(run(command.split(" ", -1))).isEqualTo(2);
+    assertThat(err.toString(StandardCharsets.UTF_8)).startsWith("mailraft: ").contains(reason);
   }
 
   @ParameterizedTest

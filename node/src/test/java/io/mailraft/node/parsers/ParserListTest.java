@@ -41,8 +41,6 @@ class ParserListTest {
   /** Classes that look like parsers but get no foreign input, by the source of their input. */
   private static final Map<String, String> TRUSTED =
       Map.of(
-          "the command line",
-          "JoinOptions NodeOptions RecoverOptions",
           "files of the operator",
           "ConfigLoader UserEntry PasswordHash",
           "resources of the program",
