@@ -151,7 +151,7 @@ public final class SmtpSink implements AutoCloseable {
     ServerSocket server = new ServerSocket();
     try {
       server.setReuseAddress(true);
-      server.bind(options.listen(), BACKLOG);
+      server.bind(withPort(options.listen()), BACKLOG);
     } catch (IOException e) {
       server.close();
       throw e;
@@ -159,6 +159,18 @@ public final class SmtpSink implements AutoCloseable {
     SmtpSink sink = new SmtpSink(options, server);
     Thread.ofVirtual().name("smtp-sink-" + sink.port()).start(sink::acceptConnections);
     return sink;
+  }
+
+  /**
+   * Selects the port on further loopback addresses. There a sink is one of several MX hosts, which
+   * all need the same port. A port that the kernel selects can belong to an outgoing connection on
+   * the address of another host.
+   */
+  private static InetSocketAddress withPort(InetSocketAddress listen) throws IOException {
+    boolean isFurtherHost = listen.getAddress().isLoopbackAddress() && !listen.equals(loopback(0));
+    return isFurtherHost && listen.getPort() == 0
+        ? new InetSocketAddress(listen.getAddress(), FreePorts.free(1).getFirst())
+        : listen;
   }
 
   /** Returns the address 127.0.0.1 with this port. */
