@@ -75,7 +75,7 @@ class BlocklistedSourceTest {
   void another_source_takes_the_claim_at_once_and_all_that_follow(SessionStage stage)
       throws Exception {
     try (SmtpSink sink = sink(toA(stage, LISTED));
-        Rig rig = Rig.to(sink.port()).connections(2).pool(A + "*1000", B).start()) {
+        Rig rig = Rig.to(sink.port()).connections(2).pool(Rig.preferred(A), B).start()) {
       List<Claim> claims = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         claims.addAll(rig.message("a@to.example", "b@to.example"));
@@ -221,7 +221,7 @@ class BlocklistedSourceTest {
                 ? SinkAction.reply(LISTED)
                 : SinkAction.PROCEED;
     try (SmtpSink sink = sink(script);
-        Rig rig = Rig.to(sink.port()).pool(A + "*1000", B).start()) {
+        Rig rig = Rig.to(sink.port()).pool(Rig.preferred(A), B).start()) {
       List<Outcome> outcomes =
           rig.deliver(rig.message("a@to.example", "b@to.example", "c@to.example"));
       assertThat(outcomes).allMatch(Outcome.Delivered.class::isInstance);

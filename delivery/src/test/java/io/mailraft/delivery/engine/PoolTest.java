@@ -195,7 +195,7 @@ class PoolTest {
   @Test
   void a_greylisted_delivery_keeps_its_source_if_it_is_there() throws Exception {
     try (SmtpSink sink = sink(SinkScript.OBEDIENT);
-        Rig rig = Rig.to(sink.port()).pool(A + "*1000", B).start()) {
+        Rig rig = Rig.to(sink.port()).pool(Rig.preferred(A), B).start()) {
       for (int i = 0; i < 20; i++) {
         Claim claim = rig.message("a@to.example").getFirst();
         assertThat(source(rig.deliver(List.of(last(claim, B))))).isEqualTo(B);

@@ -86,7 +86,7 @@ class ReplyActionTest {
   void another_source_retries_at_once_while_the_first_one_stays_in_use(SessionStage stage)
       throws Exception {
     try (SmtpSink sink = sink(refusesA(stage, "550 5.7.1 Not from there"));
-        Rig rig = Rig.to(sink.port()).pool(A + "*1000", B).start()) {
+        Rig rig = Rig.to(sink.port()).pool(Rig.preferred(A), B).start()) {
       use(rig, "{ match: not from there, action: switch_source }");
       assertThat(rig.deliver(rig.message("a@to.example", "b@to.example")))
           .allMatch(Outcome.Delivered.class::isInstance);
@@ -112,7 +112,7 @@ class ReplyActionTest {
   @Test
   void a_rule_can_pause_a_source_after_a_refusal_of_the_content() throws Exception {
     try (SmtpSink sink = sink(refusesA(SessionStage.DOT, "550 5.7.1 Not today"));
-        Rig rig = Rig.to(sink.port()).pool(A + "*1000", B).start()) {
+        Rig rig = Rig.to(sink.port()).pool(Rig.preferred(A), B).start()) {
       use(rig, "{ match: not today, action: pause_source }");
       assertThat(rig.deliver(rig.message("a@to.example", "b@to.example", "c@to.example")))
           .allMatch(Outcome.Delivered.class::isInstance);

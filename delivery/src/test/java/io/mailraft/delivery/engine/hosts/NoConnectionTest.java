@@ -85,7 +85,10 @@ class NoConnectionTest {
   @Test
   void addresses_that_are_not_this_machines_leave_it_to_the_one_that_is() throws Exception {
     try (SmtpSink sink = sink("127.0.0.1", 0, SinkScript.OBEDIENT);
-        Rig rig = Rig.to(sink.port()).pool("192.0.2.77*1000", "192.0.2.78*1000", A).start()) {
+        Rig rig =
+            Rig.to(sink.port())
+                .pool(Rig.preferred("192.0.2.77"), Rig.preferred("192.0.2.78"), A)
+                .start()) {
       Outcome.Delivered delivered = (Outcome.Delivered) rig.deliverOne();
       assertThat(delivered.source()).isEqualTo(A);
       assertThat(missed(rig, "unbound")).isBetween(1.0, 2.0);

@@ -408,6 +408,14 @@ public final class Rig implements AutoCloseable {
         zone.throttle());
   }
 
+  /**
+   * Returns a source that is selected before the others of its pool. The selection is random, so
+   * the highest weight of a cluster document would fail one test in a thousand.
+   */
+  public static String preferred(String address) {
+    return address + "*" + Integer.MAX_VALUE;
+  }
+
   private static PoolSource source(String text) {
     int star = text.indexOf('*');
     String address = star < 0 ? text : text.substring(0, star);
