@@ -166,9 +166,10 @@ class ThrottledClusterTest {
         "zones: { default: { connections: 5, host: 127.0.0.1, port: ${port}, throttle: 100/second }"
             + " }\n";
     try (ZoneRun run = ZoneRun.start(3, document)) {
-      run.queue("any.example", 3000);
       for (NodeProcess target : List.copyOf(run.cluster.nodes())) {
         int before = run.arrived("any.example");
+        // A restart can take so long that all earlier mail has left.
+        run.queue("any.example", 2000);
         Await.until(
             Duration.ofSeconds(60), "mail flows", () -> run.arrived("any.example") > before + 50);
         target.kill();

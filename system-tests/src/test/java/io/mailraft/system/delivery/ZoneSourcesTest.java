@@ -3,6 +3,7 @@ package io.mailraft.system.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
 import io.mailraft.testkit.SessionStage;
@@ -84,9 +85,9 @@ class ZoneSourcesTest {
       narrow: { %1$s, %2$s, poolHash: from, connections: 3 }
       domain: { %1$s, %2$s, poolHash: recipient-domain }
       six: { host: "::1", port: %4$d, pool: [ { address: "::1" } ] }
-      auto: { %3$s, %5$s, ipv6: auto }
-      prefer: { %3$s, %5$s, ipv6: prefer }
-      never: { %3$s, %5$s, ipv6: never }
+      auto: { %3$s, %5$s, ipv6: auto, connections: 9 }
+      prefer: { %3$s, %5$s, ipv6: prefer, connections: 9 }
+      never: { %3$s, %5$s, ipv6: never, connections: 9 }
       warm: { %1$s, pool: [ { address: %6$s, warmup: { start: %7$s, perDay: [%8$d, %8$d] } }, { address: 127.0.0.16 } ] }
       cold: { %1$s, pool: [ { address: 127.0.0.18, warmup: { start: %7$s, perDay: [3, 3] } } ] }
       node: { %1$s, pool: [ { node: n3, name: n3.example } ] }
@@ -277,12 +278,18 @@ class ZoneSourcesTest {
           return SinkAction.PROCEED;
         });
     List<String> zones = List.of("six", "auto", "prefer", "never");
+    NodeProcess first = run.cluster.nodes().getFirst();
+    // Otherwise, one connection keeps up with the submissions on a busy machine.
+    for (String zone : zones) {
+      CommandResult.expect(0, first, "suspend", "--zone", zone, "--reason", "test");
+    }
     for (int n = 0; n < 40; n++) {
       for (String zone : zones) {
         run.queue(zone + ".example", 1, zone(zone));
       }
     }
     for (String zone : zones) {
+      CommandResult.expect(0, first, "resume", "--zone", zone, "--reason", "test");
       awaitArrived(zone + ".example", 40);
     }
     assertThat(sink.sources("six.example")).containsOnlyKeys(IPV6_LOOPBACK);
