@@ -365,6 +365,13 @@ class MainTest {
   }
 
   @Test
+  void the_delivery_number_0_is_refused_and_does_not_cancel_all_deliveries() {
+    assertThat(run("message", "cancel", "--server", address(), ID, "0", "--reason", "x"))
+        .isEqualTo(2);
+    assertThat(err.toString()).contains("the number of a delivery must be positive: 0");
+  }
+
+  @Test
   void why_says_if_there_are_more_deliveries() {
     assertThat(run("why", "--server", address(), ID)).isZero();
     assertThat(out.toString()).endsWith("add its number to the command.\n");

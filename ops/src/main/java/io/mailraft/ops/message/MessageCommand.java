@@ -54,9 +54,8 @@ public final class MessageCommand extends AdminCommand {
         index = "1",
         paramLabel = "SEQ",
         arity = "0..1",
-        defaultValue = "0",
-        description = "Number of one delivery (default: all deliveries of the message).")
-    private int seq;
+        description = "Number of one delivery, from 1 (default: all deliveries of the message).")
+    private Optional<Integer> seq = Optional.empty();
 
     @Mixin private SelectionOptions filters = new SelectionOptions();
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -170,7 +169,7 @@ public final class MessageCommand extends AdminCommand {
     if (target.id.isPresent() && !target.filters.isEmpty()) {
       throw invalid("give either the id of a message or filters, not both");
     }
-    if (target.seq != 0) {
+    if (target.seq.isPresent()) {
       throw invalid("SEQ is not possible with --dry-run");
     }
     Selection selection =
@@ -187,8 +186,9 @@ public final class MessageCommand extends AdminCommand {
 
   private int changeMessage(CreateOperationRequest.Builder operation, String id, Target target)
       throws AdminException {
-    if (target.seq < 0) {
-      throw invalid("the number of a delivery must be positive: " + target.seq);
+    // In the request, 0 means all deliveries.
+    if (target.seq.isPresent() && target.seq.get() < 1) {
+      throw invalid("the number of a delivery must be positive: " + target.seq.get());
     }
     ChangeMessageRequest request =
         ChangeMessageRequest.newBuilder()
@@ -197,7 +197,7 @@ public final class MessageCommand extends AdminCommand {
             .setText(operation.getText())
             .setNotify(operation.getNotify())
             .setId(id)
-            .setSeq(target.seq)
+            .setSeq(target.seq.orElse(0))
             .setAuthor(target.options.author())
             .setReason(target.options.reason())
             .build();
@@ -284,6 +284,7 @@ public final class MessageCommand extends AdminCommand {
       name = "stop",
       description = {
         "Stops an operation that \"message operations\" lists. Deliveries that it has changed stay changed.",
+        "Changes that already wait for an attempt in progress still apply after the attempt.",
         "Exit status: 0; 1 if the operation is unknown or has ended, 3 if the node cannot be reached."
       })
   int stop(@Parameters(paramLabel = "OPERATION", description = "Id of the operation.") String id)
