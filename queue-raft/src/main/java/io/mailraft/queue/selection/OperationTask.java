@@ -187,7 +187,7 @@ final class OperationTask {
 
   /** Returns a test for the deliveries that a request changes, if they match the selection. */
   private Predicate<Row> changedBy(OperationRequest parameters) {
-    // Operations that become pending later have followed this one.
+    // One read is enough: an operation that becomes pending later was requested after this one.
     Map<DeliveryId, OperationKind> pending = new HashMap<>();
     for (RaftGroupHandle shard : shards) {
       new ShardReader(shard.view())
