@@ -54,6 +54,10 @@ class NoMajorityTest {
         Await.until(
             ClusterRun.TIMEOUT, "the message is deferred", () -> deferred(http).size() == 1);
         String stored = "/message/" + deferred(http).getFirst().get("id").getAsString();
+        // A node that started long before its peer has logged the time without a leader.
+        Await.until(
+            ClusterRun.TIMEOUT, "no refusal is open in the log", () -> !logsRefusal(remaining));
+        int earlierLines = lines(remaining).size();
         run.leader().kill();
 
         Future<Answer> posted =
@@ -74,7 +78,7 @@ class NoMajorityTest {
             ClusterRun.TIMEOUT,
             "the node reports that it is not ready",
             () -> run.cluster.httpStatus(remaining, "/readyz") == 503);
-        assertRefusalsAreLogged(remaining);
+        assertRefusalsAreLogged(remaining, earlierLines);
       }
 
       run.cluster.startAll(ClusterRun.TIMEOUT);
@@ -109,14 +113,22 @@ class NoMajorityTest {
     }
   }
 
-  private static void assertRefusalsAreLogged(NodeProcess node) throws Exception {
+  private static boolean logsRefusal(NodeProcess node) {
+    return lines(node).reversed().stream()
+        .filter(line -> line.contains(" AcceptanceLog "))
+        .findFirst()
+        .filter(line -> line.contains("mail is refused"))
+        .isPresent();
+  }
+
+  private static void assertRefusalsAreLogged(NodeProcess node, int earlierLines) throws Exception {
     // The message log is written by a thread of its own.
     Await.until(
         ClusterRun.TIMEOUT,
         "the refused messages are logged",
         () ->
             lines(node).stream().filter(line -> line.contains(" refused listener=")).count() == 2);
-    assertThat(lines(node))
+    assertThat(lines(node).stream().skip(earlierLines))
         .as("one line for the cause, one for each message, and no stack traces")
         .filteredOn(line -> line.contains("refused") || line.startsWith("\t"))
         .satisfiesExactlyInAnyOrder(
