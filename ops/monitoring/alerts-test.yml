@@ -7,6 +7,7 @@ tests:
     input_series:
       - { series: 'up{job="mailraft", instance="n1"}', values: '1x90' }
       - { series: 'mailraft_queue_ready{instance="n1"}', values: '1x90' }
+      - { series: 'mailraft_node_fault{instance="n1", cause="disk-full"}', values: '0x90' }
       - { series: 'mailraft_raft_leading{group="shard-0", instance="n1"}', values: '1x90' }
       - { series: 'mailraft_raft_leading{group="shard-0", instance="n2"}', values: '0x90' }
       - { series: 'mailraft_disk_free_bytes{instance="n1"}', values: '50000000000x90' }
@@ -33,6 +34,18 @@ tests:
           - { labels: '{alertname="MailraftNodeDown"}', value: 1 }
           - { labels: '{alertname="MailraftNoLeader"}', value: 1 }
           - { labels: '{alertname="MailraftNotReady"}', value: 1 }
+
+  - name: a node is sick for ten minutes
+    interval: 1m
+    input_series:
+      - { series: 'mailraft_node_fault{instance="n1", cause="disk-full"}', values: '0x20' }
+      - { series: 'mailraft_node_fault{instance="n2", cause="disk-full"}', values: '1x10 0x10' }
+    promql_expr_test:
+      - expr: 'sum by (alertname, instance, cause) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="MailraftNodeSick", instance="n2", cause="disk-full"}', value: 1 }
+      - { expr: 'ALERTS', eval_time: 15m, exp_samples: [] }
 
   - name: a poison message is held, and released after half an hour
     interval: 1m

@@ -24,6 +24,16 @@ groups:
           remedy: Ask the node for the reason with "curl http://NODE:8080/readyz" or "mailraft status". Do not restart it because of this alert.
           runbook: docs/operate/alerts/not-ready.md
 
+      - alert: MailraftNodeSick
+        expr: mailraft_node_fault == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is sick: {{ $labels.cause }}"
+          description: The node runs, but cannot do a part of its work. While only a minority is sick, the other nodes do that work.
+          remedy: "\"mailraft status\" shows what the node has observed, and what to do. The node takes its work back by itself."
+          runbook: docs/operate/alerts/node-sick.md
+
       - alert: MailraftNoLeader
         expr: max by (group) (mailraft_raft_leading) == 0
         for: 1m

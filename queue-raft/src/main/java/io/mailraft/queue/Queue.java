@@ -859,11 +859,6 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return disk.freeBytes();
   }
 
-  /** Returns whether the disk of this node is too full to store mail. */
-  public boolean isDiskFull() {
-    return disk.full();
-  }
-
   /** Returns whether the disk of this node will soon be too full to store mail. */
   public boolean isDiskLow() {
     return disk.isLow();

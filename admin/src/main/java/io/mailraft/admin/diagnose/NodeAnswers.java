@@ -55,7 +55,8 @@ public final class NodeAnswers {
               NodeAnswer.newBuilder()
                   .setClaims(ClaimsAnswer.newBuilder().setClaims(queue.held()))
                   .build());
-      case BODY_NOT_SET ->
+      // The queue answers the question about health itself.
+      case HEALTH, BODY_NOT_SET ->
           CompletableFuture.failedFuture(
               new IllegalArgumentException("this version does not know the question"));
     };
@@ -76,7 +77,6 @@ public final class NodeAnswers {
                                 .forEach(report -> sites.add(new ZoneSite(name, report)))));
     return SitesAnswer.newBuilder()
         .setNotReady(queue.notReadyReason().orElse(""))
-        .setDiskFull(queue.isDiskFull())
         .addAllSites(
             sites.stream()
                 .sorted(

@@ -7,6 +7,7 @@ import io.mailraft.ingress.smtp.SmtpEvents;
 import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.micrometer.core.instrument.Counter;
@@ -58,6 +59,12 @@ public final class NodeMetrics {
     Gauge.builder("mailraft.queue.ready", queue, q -> q.notReadyReason().isEmpty() ? 1 : 0)
         .description("1 while mail can be accepted")
         .register(registry);
+    for (FaultCause cause : FaultCause.values()) {
+      Gauge.builder("mailraft.node.fault", queue, q -> q.health().faults().has(cause) ? 1 : 0)
+          .description("1 while this node is sick for this cause")
+          .tag("cause", cause.label())
+          .register(registry);
+    }
     Gauge.builder("mailraft.disk.free", queue, Queue::freeDiskBytes)
         .description("free space of the disk with the data directory")
         .baseUnit("bytes")

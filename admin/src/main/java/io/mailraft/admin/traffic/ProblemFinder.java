@@ -5,6 +5,7 @@ import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.api.admin.ListProblemsResponse;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.Selection;
+import io.mailraft.api.link.Fault;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.receiver.AutomationRule;
@@ -155,7 +156,10 @@ final class ProblemFinder {
             .collect(Collectors.toSet());
     for (Member member : queue.members().present()) {
       String node = member.name();
-      if (known && !live.contains(node)) {
+      List<Fault> faults = queue.health().reports().faults(node);
+      if (!faults.isEmpty()) {
+        faults.forEach(fault -> problems.add(sick(node, fault)));
+      } else if (known && !live.contains(node)) {
         problems.add(
             problem(
                     WARNING,
@@ -182,17 +186,8 @@ final class ProblemFinder {
         .forEach(
             (node, answer) -> {
               String reason = answer.getNotReady();
-              if (answer.getDiskFull()) {
-                problems.add(
-                    problem(
-                            answers.byNode().size() > 1 ? WARNING : CRITICAL,
-                            "disk-full",
-                            "Node " + node + " accepts no mail, because its disk is nearly full",
-                            reason,
-                            "free disk space there, or lower queue.minFreeBytes")
-                        .setNode(node)
-                        .build());
-              } else if (!reason.isEmpty()
+              if (!reason.isEmpty()
+                  && queue.health().reports().faults(node).isEmpty()
                   && problems.stream().noneMatch(ProblemFinder::isMajority)) {
                 problems.add(
                     problem(
@@ -205,6 +200,25 @@ final class ProblemFinder {
                         .build());
               }
             });
+  }
+
+  /** Returns the problem of a sick node. It is critical if all nodes have the same fault. */
+  private Problem sick(String node, Fault fault) {
+    boolean isEverywhere =
+        queue.members().present().stream()
+            .allMatch(
+                member ->
+                    queue.health().reports().faults(member.name()).stream()
+                        .anyMatch(other -> other.getCause().equals(fault.getCause())));
+    return problem(
+            isEverywhere ? CRITICAL : WARNING,
+            "node-sick",
+            "Node " + node + " is sick: " + fault.getCause(),
+            fault.getDetail(),
+            fault.getRemedy())
+        .setSinceMillis(fault.getSinceMillis())
+        .setNode(node)
+        .build();
   }
 
   private void addZones(List<Problem> problems) {

@@ -30,8 +30,8 @@ import picocli.CommandLine.Command;
     name = "status",
     description = {
       "Shows the nodes, Raft groups, zones and problems of the cluster, as one node sees them.",
-      "Exit status: 0 if the node is ready and all nodes are live, 1 if not, 3 if the node cannot"
-          + " be reached."
+      "Exit status: 0 if the node is ready and all nodes are live and not sick, 1 if not, 3 if the"
+          + " node cannot be reached."
     })
 public final class StatusCommand extends AdminCommand implements Callable<Integer> {
   /** Time for the problems, because the node asks others for them, and some may be down. */
@@ -60,7 +60,9 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           print(status, out);
           printProblems(out);
         });
-    boolean isComplete = status.getNodesList().stream().allMatch(NodeStatus::getLive);
+    boolean isComplete =
+        status.getNodesList().stream()
+            .allMatch(node -> node.getLive() && node.getFaultsCount() == 0);
     return status.getReady() && isComplete ? 0 : ExitStatus.FAILED;
   }
 
@@ -190,6 +192,9 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
 
   private static String liveness(NodeStatus node) {
     String live = node.getUnknown() ? "unknown" : node.getLive() ? "yes" : "no";
+    if (node.getFaultsCount() > 0) {
+      live += ", SICK: " + String.join(" ", node.getFaultsList());
+    }
     return switch (node.getMember()) {
       case MEMBER_JOINING -> live + ", joining";
       case MEMBER_REMOVING -> live + ", leaving";

@@ -1,6 +1,10 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.api.link.AnswerFrame;
+import io.mailraft.api.link.HealthQuestion;
+import io.mailraft.api.link.HealthReport;
+import io.mailraft.api.link.NodeAnswer;
+import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.RequestQuota;
 import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.log.Record;
@@ -17,6 +21,9 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
 import io.mailraft.queue.grants.SlotSpacing;
+import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.health.HealthReports;
+import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.peer.PeerClient;
@@ -120,6 +127,8 @@ public final class NodeReplicas implements AutoCloseable {
   private final String self;
   private final String clusterName;
   private final TrafficHistory traffic;
+  private final NodeFaults faults;
+  private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
   /** Groups of the shards. The list can grow. */
   private final List<ShardGroup> placedGroups = new CopyOnWriteArrayList<>();
@@ -146,6 +155,8 @@ public final class NodeReplicas implements AutoCloseable {
     self = settings.node().id();
     this.control = control;
     this.traffic = traffic;
+    faults = new NodeFaults(clock);
+    faults.watch(FaultCause.DISK_FULL, disk::problem);
     CurrentSettings document = assignments::settings;
     this.tasks = parentTasks.group();
     factory =
@@ -521,13 +532,18 @@ public final class NodeReplicas implements AutoCloseable {
    * @throws IOException if its port cannot be used
    */
   public void start(NodeRequests requests) throws IOException {
-    own.serve(requests);
+    own.serve(requests.withHealth(faults::report));
     leases.start(tasks);
     upgrade.start();
     // A platform thread, because a node whose virtual threads are stalled must transfer its
     // leadership and renew its lease. These tasks must not block.
     PeriodicTasks upkeep = tasks.group(Thread.ofPlatform().daemon().name("queue-upkeep"));
     upkeep.every("leader-watch", Duration.ofMillis(500), this::watchLeaders);
+    upkeep.every("node-faults", HealthReports.INTERVAL, faults::check);
+    upkeep.every(
+        "health-reports",
+        HealthReports.INTERVAL,
+        () -> reports.refresh(members.addresses().keySet()));
     upkeep.every("format-upgrade", Duration.ofSeconds(1), upgrade::raise);
     upkeep.every("leadership-placement", LeadershipPlacement.INTERVAL, placement::review);
     control.onChange(state -> members.update(state.members()));
@@ -535,6 +551,22 @@ public final class NodeReplicas implements AutoCloseable {
     upkeep.every(
         "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
     host.start();
+  }
+
+  private CompletableFuture<HealthReport> requestHealth(String node) {
+    PeerService peer = node.equals(self) ? own : peerClients.get(node);
+    return peer == null
+        ? CompletableFuture.failedFuture(new IllegalStateException("no client of node " + node))
+        : peer.ask(NodeQuestion.newBuilder().setHealth(HealthQuestion.getDefaultInstance()).build())
+            .thenApply(NodeAnswer::getHealth);
+  }
+
+  NodeFaults faults() {
+    return faults;
+  }
+
+  HealthReports reports() {
+    return reports;
   }
 
   private void connectPeers() {

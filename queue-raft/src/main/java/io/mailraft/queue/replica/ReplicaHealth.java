@@ -1,5 +1,7 @@
 package io.mailraft.queue.replica;
 
+import io.mailraft.queue.health.HealthReports;
+import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.shard.Shard;
 import java.util.List;
@@ -34,6 +36,16 @@ public final class ReplicaHealth {
   /** Returns the other nodes that refuse connections or do not answer, sorted. */
   public List<String> unreachableNodes() {
     return replicas.unreachableNodes();
+  }
+
+  /** Returns the faults of this node. */
+  public NodeFaults faults() {
+    return replicas.faults();
+  }
+
+  /** Returns what the members report about their health. */
+  public HealthReports reports() {
+    return replicas.reports();
   }
 
   /** Returns the size of the databases' block cache, including the write buffers charged to it. */

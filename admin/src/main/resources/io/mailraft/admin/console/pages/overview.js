@@ -122,6 +122,13 @@ function Zones() {
   `;
 }
 
+function NodeState({ node }) {
+  if (node.faults.length > 0) {
+    return html`<span class="state bad">sick: ${node.faults.join(", ")}</span>`;
+  }
+  return html`<span class="state ${node.live ? "good" : node.unknown ? "warn" : "bad"}">${node.live ? "up" : node.unknown ? "unknown" : "down"}</span>`;
+}
+
 function Nodes() {
   const { nodes, node: own } = useContext(Cluster);
   return html`
@@ -136,7 +143,7 @@ function Nodes() {
             (node) => html`
               <tr>
                 <th>${node.name}${node.name === own && html` <span class="muted">this node</span>`}</th>
-                <td><span class="state ${node.live ? "good" : node.unknown ? "warn" : "bad"}">${node.live ? "up" : node.unknown ? "unknown" : "down"}</span></td>
+                <td><${NodeState} node=${node} /></td>
                 <td>${node.version}</td>
                 <td>${node.sources.join(", ")}</td>
               </tr>

@@ -1,0 +1,83 @@
+package io.mailraft.queue.health;
+
+import io.mailraft.api.link.Fault;
+import io.mailraft.api.link.HealthReport;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * Latest health report of each member, this node included. The reports do not pass through a Raft
+ * log, because a node with a hung disk may be unable to commit. Thread-safe; no method blocks.
+ */
+public final class HealthReports {
+  /** Time between two requests to a node. */
+  public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  /** Age from which a report is ignored. */
+  static final Duration AGE_MAX = Duration.ofSeconds(5);
+
+  private final Function<String, CompletableFuture<HealthReport>> request;
+  private final LongSupplier nanoClock;
+  private final Map<String, TimedReport> reports = new ConcurrentHashMap<>();
+
+  /** Nodes with an open request. They get no second one, so requests cannot pile up. */
+  private final Set<String> asked = ConcurrentHashMap.newKeySet();
+
+  private record TimedReport(HealthReport report, long requestedNanos) {}
+
+  /**
+   * @param request requests the report of a node. The future must fail if the connection is lost
+   * @param nanoClock monotonic time, nanoseconds
+   */
+  public HealthReports(
+      Function<String, CompletableFuture<HealthReport>> request, LongSupplier nanoClock) {
+    this.request = request;
+    this.nanoClock = nanoClock;
+  }
+
+  /** Requests new reports from the members. Called once per {@link #INTERVAL}. */
+  public void refresh(Set<String> members) {
+    reports.keySet().retainAll(members);
+    for (String node : members) {
+      if (asked.add(node)) {
+        long requestedNanos = nanoClock.getAsLong();
+        var _ =
+            request
+                .apply(node)
+                .whenComplete(
+                    (report, failure) -> {
+                      if (failure == null) {
+                        reports.put(node, new TimedReport(report, requestedNanos));
+                      } else {
+                        reports.remove(node);
+                      }
+                      asked.remove(node);
+                    });
+      }
+    }
+  }
+
+  /** Returns the report of a node; empty if the node has not answered recently. */
+  public Optional<HealthReport> of(String node) {
+    return Optional.ofNullable(reports.get(node))
+        .filter(last -> nanoClock.getAsLong() - last.requestedNanos() < AGE_MAX.toNanos())
+        .map(TimedReport::report);
+  }
+
+  /** Returns the faults of a node; none if the node has not answered recently. */
+  public List<Fault> faults(String node) {
+    return of(node).map(HealthReport::getFaultsList).orElse(List.of());
+  }
+
+  /** Returns whether a node has recently reported a fault with this cause. */
+  public boolean has(String node, FaultCause cause) {
+    return faults(node).stream().anyMatch(fault -> fault.getCause().equals(cause.label()));
+  }
+}

@@ -1,0 +1,87 @@
+package io.mailraft.queue.health;
+
+import io.mailraft.api.link.Fault;
+import io.mailraft.api.link.HealthReport;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Present faults of this node, as its detectors report them. Logs each start and end. Thread-safe.
+ */
+public final class NodeFaults {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeFaults.class);
+
+  private final InstantSource clock;
+  private final Map<FaultCause, Supplier<Optional<String>>> detectors = new ConcurrentHashMap<>();
+  private volatile Map<FaultCause, Fault> present = Map.of();
+
+  public NodeFaults(InstantSource clock) {
+    this.clock = clock;
+  }
+
+  /**
+   * Sets the detector of a cause.
+   *
+   * @param detector returns what is wrong, or empty if nothing is. It must not wait for a disk or
+   *     the network, because one thread calls all detectors
+   * @throws IllegalStateException if the cause has a detector already
+   */
+  public void watch(FaultCause cause, Supplier<Optional<String>> detector) {
+    if (detectors.putIfAbsent(cause, detector) != null) {
+      throw new IllegalStateException("second detector of " + cause.label());
+    }
+  }
+
+  /** Calls all detectors. Called periodically, on one thread. */
+  public void check() {
+    Map<FaultCause, Fault> before = present;
+    Map<FaultCause, Fault> found = new EnumMap<>(FaultCause.class);
+    detectors.forEach(
+        (cause, detector) ->
+            detector
+                .get()
+                .ifPresent(
+                    detail -> {
+                      Fault earlier = before.get(cause);
+                      Fault fault = earlier == null ? begin(cause, detail) : earlier;
+                      found.put(cause, fault.toBuilder().setDetail(detail).build());
+                    }));
+    present = found;
+    before.keySet().stream()
+        .filter(cause -> !found.containsKey(cause))
+        .forEach(
+            cause ->
+                LOG.atInfo()
+                    .addKeyValue("cause", cause.label())
+                    .log("fault of this node has ended"));
+  }
+
+  private Fault begin(FaultCause cause, String detail) {
+    LOG.atWarn()
+        .addKeyValue("cause", cause.label())
+        .addKeyValue("detail", detail)
+        .addKeyValue("remedy", cause.remedy())
+        .log("this node is sick");
+    return Fault.newBuilder()
+        .setCause(cause.label())
+        .setRemedy(cause.remedy())
+        .setSinceMillis(clock.millis())
+        .build();
+  }
+
+  /** Returns whether the last check has found a fault with this cause. */
+  public boolean has(FaultCause cause) {
+    return present.containsKey(cause);
+  }
+
+  /** Returns the report for other nodes. */
+  public HealthReport report() {
+    return HealthReport.newBuilder().addAllFaults(present.values()).build();
+  }
+}

@@ -1,0 +1,65 @@
+package io.mailraft.queue.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.link.Fault;
+import io.mailraft.api.link.HealthReport;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+class HealthReportsTest {
+  private final AtomicLong nanos = new AtomicLong();
+  private final AtomicLong millis = new AtomicLong(1000);
+  private final AtomicReference<Optional<String>> disk = new AtomicReference<>(Optional.of("full"));
+  private final NodeFaults faults = new NodeFaults(() -> Instant.ofEpochMilli(millis.get()));
+  private final List<CompletableFuture<HealthReport>> requests = new ArrayList<>();
+  private final HealthReports reports = new HealthReports(this::request, nanos::get);
+
+  HealthReportsTest() {
+    faults.watch(FaultCause.DISK_FULL, disk::get);
+  }
+
+  private CompletableFuture<HealthReport> request(String node) {
+    requests.add(new CompletableFuture<>());
+    return requests.getLast();
+  }
+
+  private void exchange() {
+    faults.check();
+    reports.refresh(Set.of("n2"));
+    requests.getLast().complete(faults.report());
+  }
+
+  @Test
+  void a_fault_keeps_its_start_while_its_detail_changes_and_ends_with_its_cause() {
+    exchange();
+    millis.set(2000);
+    disk.set(Optional.of("fuller"));
+    exchange();
+    assertThat(reports.faults("n2")).extracting(Fault::getDetail).containsExactly("fuller");
+    assertThat(reports.faults("n2")).extracting(Fault::getSinceMillis).containsExactly(1000L);
+
+    disk.set(Optional.empty());
+    exchange();
+    assertThat(reports.has("n2", FaultCause.DISK_FULL)).isFalse();
+  }
+
+  @Test
+  void a_silent_node_gets_one_request_and_its_last_report_expires() {
+    exchange();
+    reports.refresh(Set.of("n2"));
+    reports.refresh(Set.of("n2"));
+    assertThat(requests).hasSize(2);
+    assertThat(reports.has("n2", FaultCause.DISK_FULL)).isTrue();
+
+    nanos.addAndGet(HealthReports.AGE_MAX.toNanos());
+    assertThat(reports.of("n2")).isEmpty();
+  }
+}
