@@ -15,12 +15,14 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
 /**
  * Disk for fault injection: a journaled ext4 file system on a loop device. It can lose power, fill
- * up, or become read-only.
+ * up, hang, or become read-only.
  *
  * <p>A power cut is the ioctl FS_IOC_SHUTDOWN with the flag that does not flush the journal. After
  * it, no data reaches the device, every call on an open file fails with EIO, and the next mount
@@ -42,12 +44,21 @@ public final class LoopDisk implements AutoCloseable {
   /** Time that the kernel may need to close the files of processes that have ended. */
   private static final Duration UNMOUNT_TIMEOUT = Duration.ofSeconds(20);
 
+  /**
+   * Script that keeps a file system frozen until its input ends. The input also ends if this JVM is
+   * killed. A frozen file system would otherwise remain, with processes that no signal ends.
+   */
+  private static final String FREEZE_SCRIPT =
+      "PATH=$PATH:/usr/sbin:/sbin; trap '' PIPE; fsfreeze --freeze \"$0\" || exit;"
+          + " echo frozen; cat; fsfreeze --unfreeze \"$0\"";
+
   private final Path directory;
   private final Path fillerFile;
   private final String device;
   private final CleanupStack cleanupStack;
   private boolean mounted;
   private boolean journalAborted;
+  private Optional<Process> freezer = Optional.empty();
 
   private LoopDisk(Path directory, String device, CleanupStack cleanupStack) {
     this.directory = directory;
@@ -60,7 +71,7 @@ public final class LoopDisk implements AutoCloseable {
   public static Optional<String> unavailable() {
     Optional<String> reason =
         SystemCommands.unavailable(
-            "losetup", "mkfs.ext4", "e2fsck", "mount", "umount", "fallocate");
+            "losetup", "mkfs.ext4", "e2fsck", "mount", "umount", "fallocate", "fsfreeze", "setsid");
     return reason.isEmpty() && !Files.exists(Path.of("/dev/loop-control"))
         ? Optional.of("needs loop devices")
         : reason;
@@ -119,6 +130,7 @@ public final class LoopDisk implements AutoCloseable {
    * their calls fail with EIO. End them, then call {@link #revive()}.
    */
   public void powerCut() throws IOException {
+    thaw();
     int fd = Libc.open(directory.toString(), Libc.O_RDONLY);
     try {
       Libc.ioctl(
@@ -138,6 +150,42 @@ public final class LoopDisk implements AutoCloseable {
   public void readOnly() throws IOException {
     SystemCommands.run("mount", "-o", "remount,abort", directory.toString());
     journalAborted = true;
+  }
+
+  /**
+   * Makes all writes hang until {@link #thaw()}, like a stalled cloud volume. Reads still work. A
+   * process that waits for the disk does not end, not even after SIGKILL, so thaw the disk before
+   * you stop its processes.
+   */
+  public void freeze() throws IOException {
+    if (freezer.isPresent()) {
+      return;
+    }
+    // In a session of its own, the script survives signals to the process group of this JVM.
+    Process script =
+        new ProcessBuilder("setsid", "--wait", "sh", "-c", FREEZE_SCRIPT, directory.toString())
+            .redirectErrorStream(true)
+            .start();
+    String answer = script.inputReader().readLine();
+    if (!Objects.equals(answer, "frozen")) {
+      script.getOutputStream().close();
+      throw new IOException("cannot freeze " + directory + ": " + answer);
+    }
+    freezer = Optional.of(script);
+  }
+
+  /** Lets the writes continue that {@link #freeze()} holds. Does nothing if the disk works. */
+  public void thaw() throws IOException {
+    if (freezer.isEmpty()) {
+      return;
+    }
+    Process script = freezer.get();
+    freezer = Optional.empty();
+    script.getOutputStream().close();
+    List<String> output = script.inputReader().lines().toList();
+    if (script.onExit().join().exitValue() != 0) {
+      throw new IOException("cannot thaw " + directory + ": " + String.join(" ", output));
+    }
   }
 
   /**
@@ -228,6 +276,7 @@ public final class LoopDisk implements AutoCloseable {
     if (!mounted) {
       return;
     }
+    thaw();
     try {
       Await.until(UNMOUNT_TIMEOUT, directory + " is unmounted", this::tryUnmount);
     } catch (UncheckedIOException e) {

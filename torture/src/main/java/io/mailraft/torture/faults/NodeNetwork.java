@@ -40,10 +40,14 @@ public final class NodeNetwork implements AutoCloseable {
 
   private record Direction(String from, String to) {}
 
+  private record OutgoingPort(String node, int port) {}
+
   private final int number;
   private final Map<String, Integer> indexes = new LinkedHashMap<>();
   private final CleanupStack cleanupStack = new CleanupStack();
   private final Set<Direction> blockedDirections = new HashSet<>();
+  private final Set<OutgoingPort> droppedPorts = new HashSet<>();
+  private final Set<OutgoingPort> rejectedPorts = new HashSet<>();
   private final Set<String> isolated = new HashSet<>();
   private final Map<String, Integer> lossPermille = new HashMap<>();
   private final Map<String, DelayedLink> delayedLinks = new HashMap<>();
@@ -258,6 +262,35 @@ public final class NodeNetwork implements AutoCloseable {
     applyRules();
   }
 
+  /** Drops packets between two nodes in both directions. Both still reach all other nodes. */
+  public void cutLink(String one, String other) throws IOException {
+    indexOf(one);
+    indexOf(other);
+    blockedDirections.add(new Direction(one, other));
+    blockedDirections.add(new Direction(other, one));
+    applyRules();
+  }
+
+  /**
+   * Silently drops the TCP and UDP packets that a node sends to a port of any other machine. Open
+   * connections hang, and new ones time out.
+   */
+  public void dropOutgoing(String node, int port) throws IOException {
+    indexOf(node);
+    droppedPorts.add(new OutgoingPort(node, port));
+    applyRules();
+  }
+
+  /**
+   * Rejects the TCP and UDP packets that a node sends to a port of any other machine. New
+   * connections are refused at once, and open ones are reset when the node sends.
+   */
+  public void rejectOutgoing(String node, int port) throws IOException {
+    indexOf(node);
+    rejectedPorts.add(new OutgoingPort(node, port));
+    applyRules();
+  }
+
   /** Drops this fraction of the packets that a node sends, and of those that it receives. */
   public void loss(String node, int permille) throws IOException {
     indexOf(node);
@@ -281,6 +314,22 @@ public final class NodeNetwork implements AutoCloseable {
     }
   }
 
+  /**
+   * Makes each round trip between two nodes take this time longer, as between data centres. A round
+   * trip between a node and a client or sink takes half of this time longer.
+   *
+   * @param roundTripMillis a multiple of 4, because a round trip passes two links twice
+   */
+  public void delayAll(int roundTripMillis) throws IOException {
+    if (roundTripMillis % 4 != 0) {
+      throw new IllegalArgumentException(
+          "round trip time must be a multiple of 4 ms: " + roundTripMillis);
+    }
+    for (String node : indexes.keySet()) {
+      delay(node, roundTripMillis / 4);
+    }
+  }
+
   private void undelay(String node) throws IOException {
     DelayedLink link = delayedLinks.remove(node);
     if (link != null) {
@@ -295,6 +344,8 @@ public final class NodeNetwork implements AutoCloseable {
    */
   public void heal() throws IOException {
     blockedDirections.clear();
+    droppedPorts.clear();
+    rejectedPorts.clear();
     isolated.clear();
     lossPermille.clear();
     try (CleanupStack all = new CleanupStack()) {
@@ -314,13 +365,40 @@ public final class NodeNetwork implements AutoCloseable {
           rules.add("ip daddr " + address(direction.to()) + " drop");
         }
       }
+      for (OutgoingPort dropped : droppedPorts) {
+        if (dropped.node().equals(node)) {
+          rules.add("meta l4proto { tcp, udp } th dport " + dropped.port() + " drop");
+        }
+      }
       hostRules.append(table("from-" + hostInterface(node), hostInterface(node), rules));
     }
     // A single call, because nft then applies either all rules or none.
     SystemCommands.run(List.of("nft", "-f", "-"), hostRules.toString());
     for (String node : indexes.keySet()) {
-      runInNamespace(node, table("mailraft-in", "eth0", commonRules(node)), "nft", "-f", "-");
+      String tables = table("mailraft-in", "eth0", commonRules(node)) + rejectionTable(node);
+      runInNamespace(node, tables, "nft", "-f", "-");
     }
+  }
+
+  private String rejectionTable(String node) {
+    StringBuilder table =
+        new StringBuilder("table ip mailraft-out\ndelete table ip mailraft-out\n");
+    for (OutgoingPort rejected : rejectedPorts) {
+      if (rejected.node().equals(node)) {
+        table.append(
+            """
+            table ip mailraft-out {
+              chain leaving {
+                type filter hook output priority 0
+                oifname eth0 tcp dport %d reject with tcp reset
+                oifname eth0 udp dport %d reject
+              }
+            }
+            """
+                .formatted(rejected.port(), rejected.port()));
+      }
+    }
+    return table.toString();
   }
 
   private List<String> commonRules(String node) {

@@ -3,11 +3,12 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.torture.faults.LoopDisk} is a disk that loses power, fills up or becomes
- * read-only. {@link io.mailraft.torture.faults.NodeNetwork} is a network that is cut, or that loses
- * and delays packets. {@link io.mailraft.torture.faults.FakeClock} is a wall clock that jumps. The
- * kernel causes all of them on real disks and sockets, so that nodes need no code for tests. {@link
- * io.mailraft.torture.faults.SyscallFault} makes disk calls of a running node fail or hang.
+ * {@link io.mailraft.torture.faults.LoopDisk} is a disk that loses power, fills up, hangs or
+ * becomes read-only. {@link io.mailraft.torture.faults.NodeNetwork} is a network that is cut, that
+ * blocks ports, or that loses and delays packets. {@link io.mailraft.torture.faults.FakeClock} is a
+ * wall clock that jumps. The kernel causes all of them on real disks and sockets, so that nodes
+ * need no code for tests. {@link io.mailraft.torture.faults.SyscallFault} makes disk calls of a
+ * running node fail or hang.
  *
  * <h2>Invariants</h2>
  *

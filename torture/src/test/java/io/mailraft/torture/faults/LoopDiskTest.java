@@ -12,6 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,6 +115,29 @@ class LoopDiskTest {
       assertThat(disk.directory().resolve("open")).hasContent("before");
       Files.writeString(disk.directory().resolve("again"), "works");
     }
+  }
+
+  @Test
+  void a_frozen_disk_holds_writes_until_it_is_thawed() throws Exception {
+    try (LoopDisk disk = disk()) {
+      Path file = Files.writeString(disk.directory().resolve("file"), "before");
+      disk.freeze();
+      FutureTask<Path> writing = new FutureTask<>(() -> Files.writeString(file, "after"));
+      Thread.ofPlatform().start(writing);
+      assertThatThrownBy(() -> writing.get(200, TimeUnit.MILLISECONDS))
+          .isInstanceOf(TimeoutException.class);
+      assertThat(file).hasContent("before");
+      disk.thaw();
+      assertThat(writing.get()).hasContent("after");
+    }
+  }
+
+  @Test
+  void closing_thaws_a_frozen_disk() throws Exception {
+    LoopDisk disk = disk();
+    disk.freeze();
+    disk.close();
+    assertNothingIsLeft();
   }
 
   @Test

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -190,6 +192,75 @@ class NodeNetworkTest {
     assertConnects("n1", "n3", true);
     assertThat(dropped("n1", "n2")).isTrue();
     assertThat(dropped("n2", "n1")).isFalse();
+  }
+
+  @Test
+  void a_cut_link_separates_two_nodes_only() throws Exception {
+    network.cutLink("n1", "n2");
+    assertThat(dropped("n1", "n2")).isTrue();
+    assertThat(dropped("n2", "n1")).isTrue();
+    assertConnects("n1", "n3", true);
+    assertConnects("n3", "n2", true);
+  }
+
+  @Test
+  void a_dropped_port_is_unreachable_for_one_node() throws Exception {
+    network.dropOutgoing("n1", Listener.PORT);
+    assertConnects("n1", "n2", false);
+    assertConnects("n2", "n1", true);
+    try (DatagramSocket server = datagramServer()) {
+      network.dropOutgoing("n1", server.getLocalPort());
+      send("n1", "udp", network.address(), server.getLocalPort());
+      send("n2", "udp", network.address(), server.getLocalPort());
+      assertThat(nextSender(server)).isEqualTo(network.address("n2"));
+    }
+    network.heal();
+    assertConnects("n1", "n2", true);
+  }
+
+  @Test
+  void a_rejected_port_fails_at_once_for_one_node() throws Exception {
+    try (DatagramSocket server = datagramServer()) {
+      network.rejectOutgoing("n1", Listener.PORT);
+      network.rejectOutgoing("n1", server.getLocalPort());
+      assertThatThrownBy(() -> send("n1", "tcp", network.address("n2"), Listener.PORT))
+          .hasMessageContaining("Connection refused");
+      assertThatThrownBy(() -> send("n1", "udp", network.address(), server.getLocalPort()))
+          .hasMessageContaining("write error");
+      assertConnects("n2", "n1", true);
+      network.heal();
+      assertConnects("n1", "n2", true);
+      send("n1", "udp", network.address(), server.getLocalPort());
+      assertThat(nextSender(server)).isEqualTo(network.address("n1"));
+    }
+  }
+
+  private DatagramSocket datagramServer() throws IOException {
+    DatagramSocket server = new DatagramSocket(0, InetAddress.ofLiteral(network.address()));
+    server.setSoTimeout(Math.toIntExact(REACHABLE_MAX.toMillis()));
+    return server;
+  }
+
+  private static String nextSender(DatagramSocket server) throws IOException {
+    DatagramPacket packet = new DatagramPacket(new byte[1], 1);
+    server.receive(packet);
+    return packet.getAddress().getHostAddress();
+  }
+
+  private void send(String node, String protocol, String address, int port) throws IOException {
+    List<String> command = new ArrayList<>(network.prefix(node));
+    command.addAll(
+        List.of("bash", "-c", "printf x >/dev/%s/%s/%d".formatted(protocol, address, port)));
+    SystemCommands.run(command);
+  }
+
+  @Test
+  void a_delay_between_all_nodes_applies_to_each_link() throws Exception {
+    network.delayAll(40);
+    for (String node : network.nodes()) {
+      assertThat(roundTripMillis(node)).isGreaterThanOrEqualTo(20);
+    }
+    assertConnects("n1", "n2", true);
   }
 
   /** Returns whether the rules drop packets in this direction. */
