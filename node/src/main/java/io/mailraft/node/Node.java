@@ -47,6 +47,7 @@ import io.mailraft.policy.poison.DeliveryWork;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -191,9 +192,9 @@ public final class Node implements AutoCloseable {
             work,
             Stream.concat(delivery.eventLoops().stream(), HttpServers.eventLoops().stream())
                 .toList(),
-            queue::setStalled,
             onFatalError,
             metrics);
+    queue.health().faults().watch(FaultCause.STALLED, watchdog::stall);
     this.shedder = new ConnectionShedder(this::clientConnections, metrics);
   }
 

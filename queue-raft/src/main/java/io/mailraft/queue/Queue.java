@@ -341,7 +341,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     tasks.every("document-confirmation", Duration.ofSeconds(1), confirmation::review);
     throttles.thread().start();
     quotaClient.thread().start();
-    replicas.start(new NodeRequests(actions::onReport, host::explain, host::answer));
+    replicas.start(
+        new NodeRequests(actions::onReport, host::explain, host::answer), lease::setPaused);
     tasks.every("membership", MembershipTask.INTERVAL, members::review);
     tasks.every("suspensions", SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     tasks.every("automatic-actions", ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
@@ -566,15 +567,6 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   /** Returns the number of deliveries that are held as poison, in the replicas of this node. */
   public int heldAsPoison() {
     return replicas.shards().stream().mapToInt(Shard::heldAsPoison).sum();
-  }
-
-  /**
-   * Sets whether this node is stalled. A stalled node does not renew its lease, and transfers the
-   * groups that it leads. Does not block.
-   */
-  public void setStalled(boolean stalled) {
-    lease.setPaused(stalled);
-    replicas.setStalled(stalled);
   }
 
   /** Completes when all outcomes reported so far would survive a crash of this process (I6). */

@@ -44,7 +44,6 @@ public final class ProgressWatchdog implements AutoCloseable {
   private static final int STALLED_CHECKS_MAX = 240;
 
   private final DeliveryWork work;
-  private final Consumer<Boolean> listener;
   private final Consumer<Throwable> onFatalError;
   private final Probe carriers;
   private final List<Probe> probes = new ArrayList<>();
@@ -58,18 +57,14 @@ public final class ProgressWatchdog implements AutoCloseable {
   private boolean carriersStalled;
 
   /**
-   * @param listener called with true when a stall begins, and with false when it ends; must not
-   *     block
    * @param onFatalError called if a stall does not end
    */
   public ProgressWatchdog(
       DeliveryWork work,
       List<Executor> eventLoops,
-      Consumer<Boolean> listener,
       Consumer<Throwable> onFatalError,
       MeterRegistry metrics) {
     this.work = work;
-    this.listener = listener;
     this.onFatalError = onFatalError;
     BooleanSupplier started = answered(task -> Thread.ofVirtual().name("probe").start(task));
     this.carriers =
@@ -188,7 +183,6 @@ public final class ProgressWatchdog implements AutoCloseable {
     stall = found;
     stalledChecks = found.isPresent() ? stalledChecks + 1 : 0;
     if (changed) {
-      listener.accept(found.isPresent());
       aside(() -> log(found));
     }
     // Work runs on virtual threads and in the pool, which reports its own incidents.

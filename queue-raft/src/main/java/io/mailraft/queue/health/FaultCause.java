@@ -1,15 +1,22 @@
 package io.mailraft.queue.health;
 
+import io.mailraft.api.link.HealthReport;
 import java.util.Locale;
 
 /** Reason why a running node is sick. Each one has a row in {@code docs/operate/sick-nodes.md}. */
 public enum FaultCause {
-  DISK_FULL("free disk space there, or lower queue.minFreeBytes");
+  STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
+  DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP);
 
   private final String remedy;
+  private final Handover handover;
 
-  FaultCause(String remedy) {
+  /**
+   * @param handover work that a node with this fault leaves to other nodes
+   */
+  FaultCause(String remedy, Handover handover) {
     this.remedy = remedy;
+    this.handover = handover;
   }
 
   /** Returns the name in the API, in logs and in metrics, like {@code disk-full}. */
@@ -20,5 +27,14 @@ public enum FaultCause {
   /** Returns what an operator can do. */
   public String remedy() {
     return remedy;
+  }
+
+  Handover handover() {
+    return handover;
+  }
+
+  /** Returns whether a report has a fault with this cause. */
+  public boolean isIn(HealthReport report) {
+    return report.getFaultsList().stream().anyMatch(fault -> fault.getCause().equals(label()));
   }
 }

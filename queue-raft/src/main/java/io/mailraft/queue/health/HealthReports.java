@@ -78,6 +78,6 @@ public final class HealthReports {
 
   /** Returns whether a node has recently reported a fault with this cause. */
   public boolean has(String node, FaultCause cause) {
-    return faults(node).stream().anyMatch(fault -> fault.getCause().equals(cause.label()));
+    return of(node).filter(cause::isIn).isPresent();
   }
 }

@@ -80,6 +80,11 @@ public final class NodeFaults {
     return present.containsKey(cause);
   }
 
+  /** Returns the work that this node leaves to other nodes, as of the last check. */
+  public Handover handover() {
+    return Handover.of(report());
+  }
+
   /** Returns the report for other nodes. */
   public HealthReport report() {
     return HealthReport.newBuilder().addAllFaults(present.values()).build();

@@ -3,23 +3,24 @@ package io.mailraft.queue.replica;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.health.Handover;
+import io.mailraft.queue.health.HealthReports;
+import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.host.RaftHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Task that transfers the groups that this node leads to other nodes: all of them if this node
- * drains, is stalled or has a slow disk, and one shard at a time if it leads more shards than
- * another node.
+ * Task that transfers the groups that this node leads to other nodes: all of them if another node
+ * has a better {@link Rank}, and one shard at a time if this node leads more shards than another.
  *
  * <p>The control group is not balanced. Its leader has little work, and each transfer interrupts
  * the group for some milliseconds.
@@ -33,27 +34,36 @@ final class LeadershipPlacement {
   /** Time without an attempt after one that failed. */
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
-  /** Time without any leader change before shards are balanced, so that failures settle first. */
+  /**
+   * Time without any change of a leader or a rank before shards are balanced, so that failures
+   * settle first.
+   */
   private static final Duration SETTLED = Duration.ofSeconds(30);
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeadershipPlacement.class);
+  /** Number of reviews after which an unfit leader stops relying on an orderly transfer. */
+  private static final int ORDERLY_REVIEWS = 3;
 
   private final String self;
   private final RaftHost host;
   private final List<RaftGroupHandle> groups;
   private final ControlStateMachine control;
-  private final Supplier<List<String>> unreachable;
+  private final NodeFaults faults;
+  private final HealthReports reports;
   private final Replicas replicas;
   private final AtomicBoolean transferring = new AtomicBoolean();
-  private final List<LogDelay> delays = new CopyOnWriteArrayList<>();
-  private List<Optional<String>> lastLeaders = List.of();
-  private long leadersSinceNanos;
-  private volatile boolean isStalled;
   private volatile long pausedUntilNanos = System.nanoTime();
+
+  // Used only by the thread that calls review.
+  private List<Optional<String>> lastLeaders = List.of();
+  private Map<String, Rank> lastRanks = Map.of();
+  private List<Long> lastCommitted = List.of();
+  private long unchangedSinceNanos;
+
+  /** For each group, the reviews in succession at which this node was unfit and still led it. */
+  private Map<Integer, Integer> unfitReviews = Map.of();
 
   /**
    * @param groups the control group, then the shards; can grow
-   * @param unreachable returns the nodes that do not answer
    * @param replicas returns whether a node has a replica
    */
   LeadershipPlacement(
@@ -61,14 +71,35 @@ final class LeadershipPlacement {
       RaftHost host,
       List<RaftGroupHandle> groups,
       ControlStateMachine control,
-      Supplier<List<String>> unreachable,
+      NodeFaults faults,
+      HealthReports reports,
       Replicas replicas) {
     this.self = self;
     this.host = host;
     this.groups = groups;
     this.control = control;
-    this.unreachable = unreachable;
+    this.faults = faults;
+    this.reports = reports;
     this.replicas = replicas;
+  }
+
+  /**
+   * Suitability of a node as a leader, the best first. A group leaves a node only for a better
+   * rank, so it stays where it is if all nodes have the same fault.
+   */
+  enum Rank {
+    HEALTHY,
+    IMPAIRED,
+    DRAINING,
+    UNFIT;
+
+    static Rank of(Handover handover, boolean drains) {
+      return switch (handover) {
+        case NOTHING -> drains ? DRAINING : HEALTHY;
+        case LEADERSHIP -> drains ? DRAINING : IMPAIRED;
+        case ALL_WORK -> UNFIT;
+      };
+    }
   }
 
   /** Nodes with a replica of each group. */
@@ -90,63 +121,97 @@ final class LeadershipPlacement {
    */
   record Transfer(int group, List<String> candidates) {}
 
-  void setStalled(boolean stalled) {
-    isStalled = stalled;
-  }
-
   /** Called once per {@link #INTERVAL}. Does not block. */
   void review() {
-    boolean isSlow = false;
-    for (int number = 0; number < groups.size(); number++) {
-      if (number == delays.size()) {
-        delays.add(new LogDelay());
-      }
-      RaftGroupHandle group = groups.get(number);
-      if (group.isRemote()) {
-        continue;
-      }
-      isSlow |=
-          delays
-              .get(number)
-              .sample(group.leading(), group.committedIndex(), host.durableIndex(group.name()));
-    }
-    List<Optional<String>> leaders = groups.stream().map(RaftGroupHandle::leader).toList();
-    long now = System.nanoTime();
-    if (!leaders.equals(lastLeaders)) {
-      lastLeaders = leaders;
-      leadersSinceNanos = now;
-    }
-    if (now - pausedUntilNanos < 0) {
-      return;
-    }
     ClusterState state = control.current();
-    boolean leaves = isSlow || isStalled || state.drains().containsKey(self);
-    boolean balances = now - leadersSinceNanos > SETTLED.toNanos();
-    List<String> others = candidates(state);
-    List<Transfer> transfers =
-        leaves
-            ? all(self, leaders, others, replicas)
-            : balances ? balancing(self, leaders, others, replicas).stream().toList() : List.of();
-    if (!transfers.isEmpty() && transferring.compareAndSet(false, true)) {
-      if (isSlow) {
-        LOG.warn(
-            "disk of this node slower than those of the other nodes, leadership is transferred");
-      }
-      // A platform thread, because virtual threads do not run on a stalled node.
-      Thread.ofPlatform().daemon().name("leadership").start(() -> transfer(transfers));
+    Rank own = Rank.of(faults.handover(), state.drains().containsKey(self));
+    // An unfit leader of the control group can be the reason why no node has a lease.
+    Map<String, Rank> ranks = ranksOfOthers(state, own != Rank.UNFIT);
+    List<Optional<String>> leaders = groups.stream().map(RaftGroupHandle::leader).toList();
+    List<Long> committedBefore = lastCommitted;
+    lastCommitted = groups.stream().map(RaftGroupHandle::committedIndex).toList();
+    long now = System.nanoTime();
+    if (!leaders.equals(lastLeaders) || !ranks.equals(lastRanks)) {
+      lastLeaders = leaders;
+      lastRanks = ranks;
+      unchangedSinceNanos = now;
+    }
+    List<Transfer> transfers;
+    if (own != Rank.HEALTHY) {
+      transfers = leaving(self, own, leaders, ranks, replicas);
+    } else if (now - unchangedSinceNanos > SETTLED.toNanos()) {
+      transfers = balancing(self, leaders, upTo(Rank.HEALTHY, ranks), replicas).stream().toList();
+    } else {
+      transfers = List.of();
+    }
+    requestElections(own == Rank.UNFIT ? transfers : List.of());
+    if (!transfers.isEmpty()
+        && now - pausedUntilNanos >= 0
+        && transferring.compareAndSet(false, true)) {
+      startThread(() -> transfer(transfers, committedBefore));
     }
   }
 
-  /** Returns the other nodes that can lead a group. */
-  private List<String> candidates(ClusterState state) {
-    List<String> silent = unreachable.get();
-    return state.nodes().values().stream()
-        .filter(NodeRecord::live)
-        .map(NodeRecord::name)
-        .filter(node -> !node.equals(self) && !silent.contains(node))
-        .filter(node -> !state.drains().containsKey(node))
+  /** Starts a platform thread, because virtual threads do not run on a stalled node. */
+  private static void startThread(Runnable task) {
+    Thread.ofPlatform().daemon().name("leadership").start(task);
+  }
+
+  /** Returns the ranks of the other nodes that answer, sorted by name. */
+  private Map<String, Rank> ranksOfOthers(ClusterState state, boolean needLease) {
+    Map<String, Rank> ranks = new TreeMap<>();
+    for (NodeRecord node : state.nodes().values()) {
+      if (!node.name().equals(self) && (node.live() || !needLease)) {
+        boolean drains = state.drains().containsKey(node.name());
+        reports
+            .of(node.name())
+            .ifPresent(report -> ranks.put(node.name(), Rank.of(Handover.of(report), drains)));
+      }
+    }
+    return ranks;
+  }
+
+  private static List<String> upTo(Rank worst, Map<String, Rank> ranks) {
+    return ranks.keySet().stream()
+        .filter(node -> ranks.getOrDefault(node, Rank.UNFIT).compareTo(worst) <= 0)
         .sorted()
         .toList();
+  }
+
+  /** Returns the transfers of this node's groups, each to the best rank that is above its own. */
+  static List<Transfer> leaving(
+      String self,
+      Rank own,
+      List<Optional<String>> leaders,
+      Map<String, Rank> ranks,
+      Replicas replicas) {
+    Map<Integer, Transfer> transfers = new TreeMap<>();
+    for (Rank rank : Rank.values()) {
+      if (rank.compareTo(own) < 0) {
+        all(self, leaders, upTo(rank, ranks), replicas)
+            .forEach(transfer -> transfers.putIfAbsent(transfer.group(), transfer));
+      }
+    }
+    return List.copyOf(transfers.values());
+  }
+
+  /**
+   * Makes other nodes start elections in the groups that this unfit node has failed to transfer.
+   * Ratis transfers no group before the leader has written the first entry of its term, or during a
+   * change of the members. It also needs a lock that a write to a hung disk can hold.
+   */
+  private void requestElections(List<Transfer> open) {
+    Map<Integer, Integer> counts = new HashMap<>();
+    for (Transfer transfer : open) {
+      int reviews = unfitReviews.getOrDefault(transfer.group(), 0) + 1;
+      counts.put(transfer.group(), reviews);
+      if (reviews % ORDERLY_REVIEWS == 0) {
+        List<String> candidates = transfer.candidates();
+        String node = candidates.get((reviews / ORDERLY_REVIEWS - 1) % candidates.size());
+        startThread(() -> host.requestElection(groups.get(transfer.group()).name(), node));
+      }
+    }
+    unfitReviews = counts;
   }
 
   /** Returns the transfers after which this node leads no group that another node can lead. */
@@ -200,11 +265,14 @@ final class LeadershipPlacement {
     return leaders.stream().skip(1).filter(Optional.of(node)::equals).count();
   }
 
-  private void transfer(List<Transfer> transfers) {
+  /**
+   * @param committed index of each group that a new leader must have committed
+   */
+  private void transfer(List<Transfer> transfers, List<Long> committed) {
     try {
       for (Transfer transfer : transfers) {
         String group = groups.get(transfer.group()).name();
-        long index = delays.get(transfer.group()).earlierIndex();
+        long index = transfer.group() < committed.size() ? committed.get(transfer.group()) : -1;
         Optional<String> next = host.upToDate(group, transfer.candidates(), index);
         if (next.isPresent() && !host.transferLeadership(group, next.get(), TRANSFER_TIMEOUT)) {
           pausedUntilNanos = System.nanoTime() + PAUSE.toNanos();

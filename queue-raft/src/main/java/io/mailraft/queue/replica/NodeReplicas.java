@@ -22,6 +22,7 @@ import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
 import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.model.QueueException;
@@ -224,7 +225,8 @@ public final class NodeReplicas implements AutoCloseable {
             host,
             groups,
             control,
-            this::unreachableNodes,
+            faults,
+            reports,
             (node, group) -> members.list().hasReplica(node, groups.get(group).name()));
     leases = new LeaseExpirer(groups.getFirst(), control, cluster.leaseTerm(), System::nanoTime);
     own =
@@ -529,9 +531,10 @@ public final class NodeReplicas implements AutoCloseable {
   /**
    * Starts the Raft server.
    *
+   * @param pauseLease called repeatedly with whether a fault requires that the lease expires
    * @throws IOException if its port cannot be used
    */
-  public void start(NodeRequests requests) throws IOException {
+  public void start(NodeRequests requests, Consumer<Boolean> pauseLease) throws IOException {
     own.serve(requests.withHealth(faults::report));
     leases.start(tasks);
     upgrade.start();
@@ -539,7 +542,13 @@ public final class NodeReplicas implements AutoCloseable {
     // leadership and renew its lease. These tasks must not block.
     PeriodicTasks upkeep = tasks.group(Thread.ofPlatform().daemon().name("queue-upkeep"));
     upkeep.every("leader-watch", Duration.ofMillis(500), this::watchLeaders);
-    upkeep.every("node-faults", HealthReports.INTERVAL, faults::check);
+    upkeep.every(
+        "node-faults",
+        HealthReports.INTERVAL,
+        () -> {
+          faults.check();
+          pauseLease.accept(faults.handover() == Handover.ALL_WORK);
+        });
     upkeep.every(
         "health-reports",
         HealthReports.INTERVAL,
@@ -751,11 +760,6 @@ public final class NodeReplicas implements AutoCloseable {
   /** Transfers the leadership of all groups that this node leads, if other nodes accept in time. */
   public void handOverLeadership(Duration timeout) {
     host.transferLeadership(timeout, control.current().drains().keySet());
-  }
-
-  /** See {@code Queue.setStalled}. */
-  public void setStalled(boolean stalled) {
-    placement.setStalled(stalled);
   }
 
   /** See {@link ReplicaHealth#onGroup}. */

@@ -2,8 +2,10 @@ package io.mailraft.queue.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.queue.replica.LeadershipPlacement.Rank;
 import io.mailraft.queue.replica.LeadershipPlacement.Transfer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -57,17 +59,25 @@ class LeadershipPlacementTest {
         .contains(new Transfer(1, List.of("n3")));
   }
 
+  private static List<Transfer> leaving(Rank own, Rank second, Rank third) {
+    return LeadershipPlacement.leaving(
+        "n1", own, leaders("n1"), Map.of("n2", second, "n3", third), ALL);
+  }
+
   @Test
-  void a_disk_is_slow_if_the_other_nodes_commit_entries_a_second_earlier_several_times() {
-    LogDelay delay = new LogDelay();
-    for (int i = 0; i < 20; i++) {
-      // Entries of the last interval need not be on disk.
-      assertThat(delay.sample(true, 10L * i, 10L * i - 10)).isFalse();
+  void i14_a_group_leaves_a_node_for_the_best_rank() {
+    assertThat(leaving(Rank.UNFIT, Rank.IMPAIRED, Rank.HEALTHY))
+        .containsExactly(new Transfer(0, List.of("n3")));
+    assertThat(leaving(Rank.DRAINING, Rank.IMPAIRED, Rank.UNFIT))
+        .containsExactly(new Transfer(0, List.of("n2")));
+    assertThat(leaving(Rank.UNFIT, Rank.UNFIT, Rank.DRAINING))
+        .containsExactly(new Transfer(0, List.of("n3")));
+  }
+
+  @Test
+  void i14_a_group_stays_if_no_node_has_a_better_rank() {
+    for (Rank rank : Rank.values()) {
+      assertThat(leaving(rank, rank, Rank.UNFIT)).isEmpty();
     }
-    for (int i = 20; i < 20 + LogDelay.LATE_MAX - 1; i++) {
-      assertThat(delay.sample(true, 10L * i, 150)).isFalse();
-    }
-    assertThat(delay.sample(true, 300, 150)).isTrue();
-    assertThat(delay.sample(false, 300, 150)).isFalse();
   }
 }

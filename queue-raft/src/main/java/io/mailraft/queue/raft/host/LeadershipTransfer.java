@@ -7,12 +7,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,6 +113,39 @@ final class LeadershipTransfer {
       logFailure(replica, e);
     }
     return false;
+  }
+
+  /**
+   * Makes a follower start an election at once. Raft allows an election at any time; a follower
+   * that lacks entries loses it, and the others then elect a leader. Uses neither the disk nor the
+   * locks of Ratis.
+   */
+  static void requestElection(GroupReplica replica, RaftServer.Division division, String node) {
+    // The follower accepts the request if it has any entry of this term, and knows no later term.
+    StartLeaderElectionRequestProto request =
+        StartLeaderElectionRequestProto.newBuilder()
+            .setServerRequest(
+                RaftRpcRequestProto.newBuilder()
+                    .setRequestorId(division.getId().toByteString())
+                    .setReplyId(RaftPeerId.valueOf(node).toByteString())
+                    .setRaftGroupId(
+                        RaftGroupIdProto.newBuilder().setId(replica.id().toByteString())))
+            .setLeaderLastEntry(TermIndexProto.newBuilder().setTerm(replica.term()))
+            .build();
+    try {
+      // Checked after the term was read, so that the request cannot depose a later leader.
+      if (division.getInfo().isLeader()
+          && division
+              .getRaftServer()
+              .getServerRpc()
+              .startLeaderElection(request)
+              .getServerReply()
+              .getSuccess()) {
+        LOG.info("election requested node={} group={}", node, replica.name());
+      }
+    } catch (IOException | StatusRuntimeException e) {
+      logFailure(replica, e);
+    }
   }
 
   /**

@@ -861,6 +861,17 @@ public final class RaftHost implements AutoCloseable {
     return !division.get().getInfo().isLeader();
   }
 
+  /**
+   * Makes a node start an election in a group that this node leads. Unlike a transfer, this works
+   * with a hung disk in any state of the group. Blocks until the node has answered.
+   */
+  public void requestElection(String group, String node) {
+    GroupReplica replica = replica(group);
+    replica
+        .division()
+        .ifPresent(division -> LeadershipTransfer.requestElection(replica, division, node));
+  }
+
   /** Returns the last log index of a group that is on the disk of this node. */
   public long durableIndex(String group) {
     return replica(group).division().map(opened -> opened.getRaftLog().getFlushIndex()).orElse(-1L);

@@ -1,0 +1,25 @@
+package io.mailraft.queue.health;
+
+import io.mailraft.api.link.HealthReport;
+import java.util.Arrays;
+import java.util.Comparator;
+
+/** Work that a node leaves to other nodes while it has a fault. Later constants include more. */
+public enum Handover {
+  NOTHING,
+
+  /** The node leads no group that a node without such a fault can lead. */
+  LEADERSHIP,
+
+  /** In addition, the node lets its lease expire, so that other nodes get its claims. */
+  ALL_WORK;
+
+  /** Returns the most that a fault in a report requires. */
+  public static Handover of(HealthReport report) {
+    return Arrays.stream(FaultCause.values())
+        .filter(cause -> cause.isIn(report))
+        .map(FaultCause::handover)
+        .max(Comparator.naturalOrder())
+        .orElse(NOTHING);
+  }
+}
