@@ -62,7 +62,16 @@ final class PoolAndThrottleRefusalTest {
         "pool: [{address: 192.0.2.1, name: 192.0.2.1}]|pool[0].name: '192.0.2.1' is not a host"
             + " name, like a.mx.example",
         "pool: [{address: 192.0.2.1, helo: a.example}]|pool[0].helo: unknown key; known here:"
-            + " address, node, name, weight, warmup, publicAddress",
+            + " address, node, name, weight, warmup, publicAddress, proxy",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {}}]|pool[0].proxy: needs either socks5 or haproxy, like { socks5: proxy.example.com:1080 }",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {socks5: 'p:1', haproxy: 'p:2'}}]|pool[0].proxy: needs either socks5 or haproxy, like { socks5: proxy.example.com:1080 }",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {socks5: p}}]|pool[0].proxy.socks5: 'p' is not host:port, like 127.0.0.1:2525",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {socks5: 'p:0'}}]|pool[0].proxy.socks5: 'p:0': the port must not be 0",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {socks5: 'socks5://ann:pw@p:1'}}]|pool[0].proxy.socks5: expected host:port, not a URL; a login belongs in auth",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {socks5: 'p:1', auth: {user: ann}}}]|pool[0].proxy.auth.secret: is missing",
+        "pool: [{address: 192.0.2.1, name: a.example, proxy: {haproxy: 'p:1', auth: {user: ann, secret: s}}}]|pool[0].proxy.auth: is only for socks5, because the PROXY protocol has no login",
+        "pool: [{node: n1, proxy: {socks5: 'p:1'}}]|pool[0].proxy: is not for a node; give the address from which the proxy connects",
+        "pool: [{address: 192.0.2.1, proxy: {socks5: 'p:1'}}]|pool[0].name: missing; all nodes send through the proxy, so give the name in the reverse DNS of its address",
         "pool: [{address: 192.0.2.1, warmup: 5}]|pool[0].warmup: expected keys and values, found"
             + " '5'",
         "pool: [{address: 192.0.2.1, warmup: {start: 2026-02-30, perDay:"
@@ -236,6 +245,17 @@ final class PoolAndThrottleRefusalTest {
   })
   void aPauseHasItsRange(String pause, String message) {
     assertRefused("zones: {}\nblocklistPause: " + pause, "f:2: blocklistPause: " + message);
+  }
+
+  @Test
+  void an_address_has_the_same_proxy_in_all_pools() {
+    assertRefused(
+        """
+        zones:
+          a: { pool: [{ address: 192.0.2.1, name: a.example, proxy: { socks5: "p:1080" } }] }
+          b: { pool: [{ address: 192.0.2.1 }] }
+        """,
+        "f:3: zones.b.pool[0].address: 192.0.2.1 has a proxy in the pool of zone a (line 2); set the same proxy in every pool");
   }
 
   @Test

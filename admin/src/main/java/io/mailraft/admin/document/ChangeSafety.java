@@ -137,7 +137,7 @@ final class ChangeSafety {
     for (ZoneConfig zone : settings.zones().values()) {
       List<String> missing =
           zone.pool().sources().stream()
-              .filter(source -> !source.isNode())
+              .filter(source -> !source.isNode() && source.proxy().isEmpty())
               .map(PoolSource::id)
               .filter(address -> !owned.contains(address))
               .toList();

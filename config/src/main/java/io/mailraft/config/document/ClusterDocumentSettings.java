@@ -13,7 +13,9 @@ import io.mailraft.config.receiver.ReplyRule;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.rewriting.Rewriting;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ReceiverResolver;
+import io.mailraft.config.zone.SourceProxy;
 import io.mailraft.config.zone.ZoneConfig;
 import java.time.Duration;
 import java.util.Collections;
@@ -94,6 +96,14 @@ public record ClusterDocumentSettings(
       zone.security()
           .login()
           .ifPresent(login -> names.put("zones." + zone.name() + ".auth.secret", login.secret()));
+      List<PoolSource> pool = zone.pool().sources();
+      for (int i = 0; i < pool.size(); i++) {
+        String key = "zones." + zone.name() + ".pool[" + i + "].proxy.auth.secret";
+        pool.get(i)
+            .proxy()
+            .flatMap(SourceProxy::login)
+            .ifPresent(login -> names.put(key, login.secret()));
+      }
     }
     webhooks
         .endpoints()

@@ -4,8 +4,10 @@ import com.google.re2j.Pattern;
 import io.mailraft.config.node.ClusterReader;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.HostNames;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.config.yaml.YamlSection;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -17,8 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Reader of the pool settings of zones: {@code pool}, {@code ipv6} and {@code poolHash}. Each
- * document needs its own instance, because the warm-up of an address must be equal in all pools:
- * its sends are counted over all of them.
+ * document needs its own instance, because the warm-up and the proxy of an address must be equal in
+ * all pools.
  */
 final class PoolReader {
   /** Default weight of a source. */
@@ -26,6 +28,10 @@ final class PoolReader {
 
   private static final String ADDRESS = "address";
   private static final String NODE = "node";
+  private static final String PROXY = "proxy";
+  private static final String SOCKS5 = "socks5";
+  private static final String HAPROXY = "haproxy";
+  private static final int SOCKS5_USER_BYTES_MAX = 255;
   private static final int WEIGHT_MAX = 1000;
   private static final int SOURCES_MAX = 4096;
   private static final int DAYS_MAX = 366;
@@ -37,7 +43,8 @@ final class PoolReader {
   /** First occurrence of each source in the document, by its id. */
   private final Map<String, First> firsts = new HashMap<>();
 
-  private record First(Optional<WarmUp> warmUp, String zone, int line) {}
+  private record First(
+      Optional<WarmUp> warmUp, Optional<SourceProxy> proxy, String zone, int line) {}
 
   ZonePool read(String name, YamlSection zone) {
     List<PoolSource> sources = new ArrayList<>();
@@ -56,7 +63,7 @@ final class PoolReader {
                           + entry.reference(first)
                           + "; to use it more often, increase its weight");
                 }
-                checkSameWarmUp(source, name, entry);
+                checkSameInAllPools(source, name, entry);
               });
     }
     return new ZonePool(
@@ -70,9 +77,23 @@ final class PoolReader {
     return source.isNode() ? NODE : ADDRESS;
   }
 
-  private void checkSameWarmUp(PoolSource source, String zone, YamlSection entry) {
+  private void checkSameInAllPools(PoolSource source, String zone, YamlSection entry) {
     int line = entry.line(key(source));
-    First first = firsts.computeIfAbsent(source.id(), id -> new First(source.warmUp(), zone, line));
+    First first =
+        firsts.computeIfAbsent(
+            source.id(), id -> new First(source.warmUp(), source.proxy(), zone, line));
+    if (!first.proxy().equals(source.proxy()) && entry.isValid(PROXY)) {
+      entry.refuse(
+          entry.has(PROXY) ? PROXY : key(source),
+          "%s has %s in the pool of zone %s (%s); set the same proxy in every pool"
+              .formatted(
+                  source.id(),
+                  first.proxy().isEmpty()
+                      ? "no proxy"
+                      : entry.has(PROXY) ? "a different proxy" : "a proxy",
+                  first.zone(),
+                  entry.reference(first.line())));
+    }
     if (!first.warmUp().equals(source.warmUp())) {
       entry.refuse(
           entry.has("warmup") ? "warmup" : key(source),
@@ -105,10 +126,60 @@ final class PoolReader {
     int weight = section.integer("weight", WEIGHT, 1, WEIGHT_MAX);
     Optional<WarmUp> warmUp = warmUp(section);
     Optional<InetAddress> publicAddress = section.value("publicAddress", PoolReader::address);
+    Optional<SourceProxy> proxy = proxy(section);
     section.end();
     return address
         .or(() -> node)
-        .map(id -> new PoolSource(id, name, weight, warmUp, publicAddress));
+        .map(id -> new PoolSource(id, name, weight, warmUp, publicAddress, proxy));
+  }
+
+  private static Optional<SourceProxy> proxy(YamlSection source) {
+    YamlSection section = source.section(PROXY);
+    if (!source.has(PROXY)) {
+      return Optional.empty();
+    }
+    Optional<HostPort> socks5 = section.value(SOCKS5, PoolReader::server);
+    Optional<HostPort> haproxy = section.value(HAPROXY, PoolReader::server);
+    Optional<ZoneSecurity.Login> login =
+        section.has("auth")
+            ? Optional.of(ZoneSecurityReader.login(section.section("auth")))
+            : Optional.empty();
+    if (section.isMappingOrAbsent() && section.has(SOCKS5) == section.has(HAPROXY)) {
+      source.refuse(
+          PROXY, "needs either socks5 or haproxy, like { socks5: proxy.example.com:1080 }");
+    } else if (login.isPresent() && section.has(HAPROXY)) {
+      section.refuse("auth", "is only for socks5, because the PROXY protocol has no login");
+    } else if (login.isPresent()
+        && login.get().user().getBytes(StandardCharsets.UTF_8).length > SOCKS5_USER_BYTES_MAX) {
+      section.refuse("auth", "SOCKS5 allows a user of at most " + SOCKS5_USER_BYTES_MAX + " bytes");
+    }
+    if (source.has(NODE)) {
+      source.refuse(PROXY, "is not for a node; give the address from which the proxy connects");
+    } else if (!source.has("name")) {
+      source.refuse(
+          "name",
+          "missing; all nodes send through the proxy, so give the name in the reverse DNS of its address");
+    }
+    section.end();
+    return socks5
+        .map(server -> new SourceProxy(SourceProxy.Protocol.SOCKS5, server, login))
+        .or(
+            () ->
+                haproxy.map(
+                    server ->
+                        new SourceProxy(SourceProxy.Protocol.HAPROXY, server, Optional.empty())));
+  }
+
+  private static HostPort server(String text) {
+    if (text.contains("@") || text.contains("/")) {
+      // The text is not repeated, because a URL can contain a password.
+      throw new IllegalArgumentException("expected host:port, not a URL; a login belongs in auth");
+    }
+    HostPort server = HostPort.parse(text);
+    if (server.port() == 0) {
+      throw new IllegalArgumentException(ConfigProblems.quoted(text) + ": the port must not be 0");
+    }
+    return server;
   }
 
   private static String node(String text) {

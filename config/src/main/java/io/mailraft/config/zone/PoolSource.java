@@ -7,23 +7,36 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * One source of a zone's pool: a local address, or a node with its own addresses.
+ * One source of a zone's pool: a local address, the address of a proxy, or a node with its own
+ * addresses.
  *
  * @param id the address, or the name of the node; see {@link #idOf}
  * @param name name in EHLO; if absent, the name of the node
  * @param weight share of the zone's connections relative to the other weights; 1 to 1,000
  * @param warmUp daily limits while the source is new
  * @param publicAddress address that receivers see, if the source is behind NAT
+ * @param proxy proxy that owns the address; empty if a node owns it
  */
 public record PoolSource(
     String id,
     Optional<String> name,
     int weight,
     Optional<WarmUp> warmUp,
-    Optional<InetAddress> publicAddress) {
+    Optional<InetAddress> publicAddress,
+    Optional<SourceProxy> proxy) {
 
   public PoolSource {
     id = idOf(id);
+  }
+
+  /** Creates a source without a proxy. */
+  public PoolSource(
+      String id,
+      Optional<String> name,
+      int weight,
+      Optional<WarmUp> warmUp,
+      Optional<InetAddress> publicAddress) {
+    this(id, name, weight, warmUp, publicAddress, Optional.empty());
   }
 
   /** Creates a source with a local address that is not behind NAT. */
@@ -32,7 +45,7 @@ public record PoolSource(
     this(address.getHostAddress(), name, weight, warmUp, Optional.empty());
   }
 
-  /** Returns the local address; empty if the source is a node. */
+  /** Returns the address; empty if the source is a node. */
   public Optional<InetAddress> address() {
     return HostNames.literal(id);
   }

@@ -26,7 +26,7 @@ public record ZoneSecurity(
           Optional.empty(), false, Optional.empty(), Optional.empty(), Optional.empty());
 
   /**
-   * Login with SMTP AUTH (RFC 4954).
+   * Login with SMTP AUTH (RFC 4954), or at a proxy.
    *
    * @param secret name of the secret that contains the password
    */

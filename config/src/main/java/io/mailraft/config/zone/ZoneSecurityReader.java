@@ -53,7 +53,7 @@ final class ZoneSecurityReader {
     return zone.has(key) && (security.implicitTls() || !key.equals("implicitTls"));
   }
 
-  private static ZoneSecurity.Login login(YamlSection section) {
+  static ZoneSecurity.Login login(YamlSection section) {
     Optional<String> user = section.value("user", ZoneSecurityReader::user);
     Optional<String> secret = section.value("secret", SecretNames::check);
     if (section.isMappingOrAbsent()) {

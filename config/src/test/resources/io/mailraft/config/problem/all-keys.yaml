@@ -16,6 +16,8 @@ zones:
     pool:
       - { address: 192.0.2.10, name: a.mx.example, weight: 3, warmup: { start: 2026-01-31, perDay: [50, 100], overflow: default }, publicAddress: 198.51.100.7 }
       - { node: n1 }
+      - { address: 192.0.2.11, name: b.mx.example, proxy: { socks5: "proxy.example.com:1080", auth: { user: ann, secret: proxy-password } } }
+      - { address: 192.0.2.12, name: c.mx.example, proxy: { haproxy: "proxy.example.com:2526" } }
     routingHeaders: { x-user-id: "123" }
     senderDomains: [example.com]
     recipientDomains: [example.net]
