@@ -61,6 +61,7 @@ public final class Assignments {
     Set<String> poolSources = poolSources(settings);
     excludedSources.addAll(poolSources);
     this.owners = owners(view);
+    addProxiedSources(view, settings);
     this.turn = view.turn();
     Set<String> serving = new TreeSet<>();
     settings.forEach(
@@ -171,6 +172,20 @@ public final class Assignments {
               }
             });
     return owners;
+  }
+
+  /** Makes all live nodes the owners of the sources that have a proxy. */
+  private void addProxiedSources(ClusterState view, Map<String, ZoneConfig> settings) {
+    List<String> live =
+        view.nodes().values().stream()
+            .filter(NodeRecord::live)
+            .map(NodeRecord::name)
+            .sorted()
+            .toList();
+    settings.values().stream()
+        .flatMap(zone -> zone.pool().sources().stream())
+        .filter(source -> source.proxy().isPresent())
+        .forEach(source -> owners.put(source.id(), live));
   }
 
   private List<Candidate> candidates(ZoneConfig zone, ClusterState view) {

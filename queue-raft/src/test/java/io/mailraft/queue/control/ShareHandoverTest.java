@@ -104,6 +104,30 @@ final class ShareHandoverTest {
   }
 
   @Test
+  void all_live_nodes_share_a_source_with_a_proxy_and_its_limits() throws Exception {
+    ClusterDocumentSettings settings =
+        ClusterDocumentYaml.parse(
+            """
+            zones:
+              bulk:
+                connections: 12
+                pool:
+                  - { address: 192.0.2.1 }
+                  - { address: 192.0.2.9, weight: 3, name: a.example, proxy: { socks5: "p:1080" } }
+            """,
+            "f");
+    Assignments all =
+        Assignments.of(
+            view(1, node(1, 5, "192.0.2.1"), node(2, 6, "192.0.2.9"), node(3, 7), node(4, 0)),
+            settings);
+    List<String> nodes = List.of("n1", "n2", "n3", "n4");
+    assertThat(nodes.stream().map(node -> connections(all, "bulk", node)))
+        .containsExactly(6, 3, 3, 0);
+    assertThat(nodes.stream().map(node -> all.part("example.com source=192.0.2.9", 6, node)))
+        .containsExactly(2, 2, 2, 0);
+  }
+
+  @Test
   void a_zone_that_nobody_alive_can_serve_is_unserved() {
     ClusterDocumentSettings settings = settings(zone("bulk", 40, "192.0.2.1"));
     Assignments none = Assignments.of(view(1, node(1, 0, "192.0.2.1"), node(2, 3)), settings);
