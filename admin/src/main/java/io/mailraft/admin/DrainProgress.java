@@ -8,8 +8,11 @@ import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.GroupState;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Progress of the draining nodes, for the status. */
@@ -22,12 +25,15 @@ final class DrainProgress {
     this.nodes = new NodeQuestions(queue);
   }
 
-  /** Returns the draining nodes by name. Asks each of them for its claims. */
+  /** Returns the draining nodes by name. If there are any, asks all nodes for their claims. */
   Map<String, NodeDrain> list() {
     ClusterState state = queue.cluster();
+    if (state.drains().isEmpty()) {
+      return Map.of();
+    }
     NodeQuestion question =
         NodeQuestion.newBuilder().setClaims(ClaimsQuestion.getDefaultInstance()).build();
-    Map<String, NodeAnswer> answers = nodes.ask(state.drains().keySet(), question).byNode();
+    Map<String, NodeAnswer> answers = nodes.ask(question).byNode();
     Map<String, NodeDrain> drains = new TreeMap<>();
     state
         .drains()
@@ -36,9 +42,46 @@ final class DrainProgress {
               Optional<Integer> claims =
                   Optional.ofNullable(answers.get(node))
                       .map(answer -> answer.getClaims().getClaims());
-              drains.put(node, message(drain, claims, isLive(state, node), leads(node)));
+              drains.put(
+                  node,
+                  message(drain, claims, isLive(state, node), leads(node))
+                      .setStopObstacle(
+                          stopObstacle(node, answers.keySet(), state.drains().keySet()))
+                      .build());
             });
     return drains;
+  }
+
+  /**
+   * Returns why a group would have no majority without a node; empty if all would have one. Other
+   * draining nodes do not count, because their operators may stop them at any time.
+   *
+   * @param running live nodes that have just answered
+   */
+  private String stopObstacle(String node, Set<String> running, Set<String> draining) {
+    for (GroupState group : queue.groups()) {
+      List<String> replicas = queue.members().replicas(group.name());
+      if (!replicas.contains(node)) {
+        continue;
+      }
+      if (group.leader().isEmpty()) {
+        return group.name() + " has no leader";
+      }
+      List<String> missing =
+          replicas.stream()
+              .filter(other -> !other.equals(node))
+              .filter(other -> !running.contains(other) || draining.contains(other))
+              .map(
+                  other ->
+                      "; " + other + (running.contains(other) ? " drains too" : " is not live"))
+              .toList();
+      int left = replicas.size() - 1 - missing.size();
+      if (left <= replicas.size() / 2) {
+        return "%d of the %d nodes of %s would be left, which is no majority%s"
+            .formatted(left, replicas.size(), group.name(), String.join("", missing));
+      }
+    }
+    return "";
   }
 
   private static boolean isLive(ClusterState state, String node) {
@@ -53,7 +96,7 @@ final class DrainProgress {
    * @param claims claims of the node; empty if it did not answer
    * @param live whether the node holds a lease, without which it has no claims
    */
-  private static NodeDrain message(
+  private static NodeDrain.Builder message(
       io.mailraft.queue.control.NodeDrain drain,
       Optional<Integer> claims,
       boolean live,
@@ -64,7 +107,6 @@ final class DrainProgress {
         .setSinceMillis(drain.sinceMillis())
         .setUntilRestart(drain.incarnation() != 0)
         .setDeliveries(claims.orElse(0))
-        .setDone(!leads && (!live || claims.equals(Optional.of(0))))
-        .build();
+        .setDone(!leads && (!live || claims.equals(Optional.of(0))));
   }
 }

@@ -29,11 +29,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     description = {
-      "Drains a node before a stop or a repair, and waits until it has completed its deliveries and"
-          + " leads no group. The other nodes take over its mail. A draining node still accepts and"
+      "Drains a node before a stop or a repair, and waits until it can be stopped: it has completed"
+          + " its deliveries, leads no group, and the other nodes are a majority. The other nodes take over its mail. A draining node still accepts and"
           + " stores mail. The drain survives restarts; \"mailraft node undrain\" ends it.",
-      "Exit status: 0 if the node has drained; 1 if it is unknown, if mail of a zone would wait, or"
-          + " if it still drains after --wait; 2 if the command line is wrong; 3 if the node selected"
+      "Exit status: 0 if the node can be stopped; 1 if it is unknown, if mail of a zone would wait, or"
+          + " if it cannot be stopped after --wait; 2 if the command line is wrong; 3 if the node selected"
           + " by --server cannot be reached."
     })
 final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
@@ -99,7 +99,13 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
               .map(NodeStatus::getDrain)
               .findFirst();
       boolean isDone = drain.filter(NodeDrain::getDone).isPresent();
-      boolean isLast = isDone || drain.isEmpty() || System.nanoTime() - end >= 0;
+      boolean canStop = isDone && drain.orElseThrow().getStopObstacle().isEmpty();
+      // One node of two is never a majority, so waiting is useless.
+      boolean isLast =
+          canStop
+              || (isDone && status.getNodesCount() <= 2)
+              || drain.isEmpty()
+              || System.nanoTime() - end >= 0;
       if (json()) {
         if (isLast) {
           out.println(ConsoleText.json(drain.orElse(NodeDrain.getDefaultInstance())));
@@ -112,7 +118,7 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
         }
       }
       if (isLast) {
-        return isDone || (waitMax.isZero() && drain.isPresent()) ? 0 : ExitStatus.FAILED;
+        return canStop ? 0 : ExitStatus.FAILED;
       }
       TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
     }
@@ -123,7 +129,10 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
       return node + " does not drain any more: it was started again, or another operator ended it";
     }
     if (drain.get().getDone()) {
-      return node + " has drained" + majorityWarning(status).orElse(", and can be stopped");
+      String obstacle = drain.get().getStopObstacle();
+      return node
+          + " has drained"
+          + (obstacle.isEmpty() ? ", and can be stopped" : "; do not stop it now: " + obstacle);
     }
     List<String> leads =
         status.getGroupsList().stream()
@@ -135,17 +144,5 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
         + drain.get().getDeliveries()
         + " deliveries left"
         + (leads.isEmpty() ? "" : ", leads " + String.join(", ", leads));
-  }
-
-  /** Returns a warning if the cluster would accept no mail without this node. */
-  private Optional<String> majorityWarning(StatusResponse status) {
-    List<NodeStatus> nodes = status.getNodesList();
-    long others =
-        nodes.stream().filter(each -> each.getLive() && !each.getName().equals(node)).count();
-    return others > nodes.size() / 2
-        ? Optional.empty()
-        : Optional.of(
-            "; do not stop it now: %d of %d nodes would be left, which is no majority"
-                .formatted(others, nodes.size()));
   }
 }

@@ -126,8 +126,20 @@ class ClusterChangeTest {
     String[] drain = {"node", "drain", last.id(), "--reason", "test"};
     assertThat(CommandResult.of(drained, "node", "drain", "n9", "--reason", "test").text())
         .contains("unknown node n9; the nodes are n1, n2, n3");
-    assertThat(CommandResult.of(other, "node", "drain", other.id(), "--reason", "test").status())
-        .isZero();
+    String[] second = {"node", "drain", other.id(), "--reason", "test", "--wait", "0s"};
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the second node has drained, and must not be stopped",
+        () -> {
+          CommandResult result = CommandResult.of(other, second);
+          assertThat(result.status()).as(result.text()).isEqualTo(1);
+          return result
+              .text()
+              .contains(
+                  "1 of the 3 nodes of control would be left, which is no majority; "
+                      + drained.id()
+                      + " drains too");
+        });
     CommandResult refused = CommandResult.of(drained, drain);
     assertThat(refused.status()).isEqualTo(1);
     assertThat(refused.text()).contains("no other live node delivers for zone default");
