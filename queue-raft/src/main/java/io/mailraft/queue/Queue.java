@@ -707,6 +707,14 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return replicas.host().certificates();
   }
 
+  /**
+   * Writes the applied state of the control group to disk. After a crash, this node can then read
+   * that state before the cluster has a leader. Waits for the disk.
+   */
+  public void flushControlGroup() {
+    replicas.host().flush(replicas.groups().getFirst().name());
+  }
+
   /** Returns the key-value store of the cluster. */
   public KeyValueStore entries() {
     return entries;

@@ -111,7 +111,12 @@ public final class ClusterAuthority {
 
   /** Returns the change after which another authority issues all certificates. */
   EntryChange replacement(StoredAuthority next) {
-    return NAMESPACE.put(ENTRY, next, entries.revision(NAMESPACE, ENTRY));
+    return NAMESPACE.put(ENTRY, next, revision());
+  }
+
+  /** Returns a number that changes with the authority; 0 if there is none yet. */
+  long revision() {
+    return entries.revision(NAMESPACE, ENTRY);
   }
 
   /** Creates a key pair for a node. */

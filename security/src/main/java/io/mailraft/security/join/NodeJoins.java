@@ -32,6 +32,7 @@ public final class NodeJoins {
   private final KeyRotations rotations;
   private final RotationMember rotationMember;
   private final RotationLeader rotationLeader;
+  private volatile long flushedAuthorityRevision;
 
   public NodeJoins(
       MailraftConfig config, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
@@ -112,6 +113,18 @@ public final class NodeJoins {
   }
 
   /**
+   * Writes a new authority to disk. After a crash, the log is applied only if there is a leader. If
+   * the certificates have expired meanwhile, there is none until each node has renewed its own.
+   */
+  private void flushAuthority() {
+    long revision = authority.revision();
+    if (revision != flushedAuthorityRevision) {
+      queue.flushControlGroup();
+      flushedAuthorityRevision = revision;
+    }
+  }
+
+  /**
    * Starts the periodic tasks. Admits new nodes from now on, if connections between nodes use TLS.
    *
    * @param onJoin called with the address and the name of each admitted node
@@ -119,6 +132,8 @@ public final class NodeJoins {
   public void start(PeriodicTasks tasks, BiConsumer<String, String> onJoin) {
     // One thread, because these tasks read and replace the same keys.
     PeriodicTasks keys = tasks.group(Thread.ofVirtual().name("keys"));
+    flushAuthority();
+    keys.every("authority-flush", INTERVAL, this::flushAuthority);
     keys.every("secrets-key-reload", INTERVAL, secretsKey::reload);
     keys.every("secrets-key-report", INTERVAL, agreement::announce);
     keys.every("join-token-cleanup", INTERVAL, () -> tokens.deleteUsed(config.node().id()));

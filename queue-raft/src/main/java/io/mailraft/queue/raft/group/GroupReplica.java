@@ -443,6 +443,11 @@ public final class GroupReplica
     return POSTPONE_FACTOR * snapshotLogBytes + machine.getStateMachineStorage().snapshotBytes();
   }
 
+  /** Writes all applied entries to the files of the database. Waits for the disk. */
+  public void flush() {
+    machine.database().flush();
+  }
+
   /** Called once a minute. */
   public void everyMinute() {
     reclaimer.everyMinute();

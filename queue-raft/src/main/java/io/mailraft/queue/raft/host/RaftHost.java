@@ -877,6 +877,11 @@ public final class RaftHost implements AutoCloseable {
     return replica(group).division().map(opened -> opened.getRaftLog().getFlushIndex()).orElse(-1L);
   }
 
+  /** See {@link GroupReplica#flush}. */
+  public void flush(String group) {
+    replica(group).flush();
+  }
+
   /** Rejects new proposals, closes everything and writes the databases to disk. */
   @Override
   public synchronized void close() {
