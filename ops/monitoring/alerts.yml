@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: The node is down, or Prometheus cannot reach its HTTP listener. A cluster of three nodes still accepts mail without one, but not without two.
-          remedy: Start the node. If it does not start, its log names the reason; if its disk is lost, run "mailraft node rejoin" there first.
+          remedy: Start the node. If it does not start, its log names the reason, and the command that repairs lost or damaged data.
           runbook: docs/operate/alerts/node-down.md
 
       - alert: MailraftNotReady

@@ -1,6 +1,7 @@
 package io.mailraft.node;
 
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.recovery.Rejoin;
 import io.mailraft.queue.store.CorruptStoreException;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -48,20 +50,21 @@ final class FailureText {
     return of(failure);
   }
 
-  private static boolean hasOtherNodes(MailraftConfig config) {
+  private static Collection<String> nodes(MailraftConfig config) {
     try {
-      return Rejoin.nodes(Node.settings(config)).size() > 1;
+      return Rejoin.nodes(Node.settings(config));
     } catch (IOException e) {
       LOG.debug("cannot read the members of the cluster", e);
-      return config.cluster().peers().size() > 1;
+      return config.cluster().peers().keySet();
     }
   }
 
   private static String remedy(MailraftConfig config, Optional<Path> configFile) {
-    if (hasOtherNodes(config)) {
-      return "check the disk, run \"mailraft node rejoin"
-          + configFile.map(file -> " -c " + file).orElse("")
-          + "\" to copy all data from the other nodes, then start this node";
+    Collection<String> nodes = nodes(config);
+    if (nodes.size() > 1) {
+      return "check the disk; "
+          + StorageRegistration.repairAdvice(
+              config.node().id(), nodes, configFile.map(file -> " -c " + file).orElse(""));
     }
     Path data = config.node().dataDir();
     return "there is no other copy of this mail: check the disk and restore "

@@ -1,21 +1,20 @@
 package io.mailraft.node;
 
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.queue.recovery.StoppedQueue;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * File with the name of a node that joined a cluster, like {@code mailraft.yaml.joined} beside
- * {@code mailraft.yaml}. A joined node has the names of the other nodes only in its data directory.
- * Without this file, it would start a new cluster if the directory is lost or not mounted.
+ * File with the name of a node whose cluster grows by join tokens, like {@code
+ * mailraft.yaml.joined} beside {@code mailraft.yaml}. Such a node has the names of the other nodes
+ * only in its data directory. Without this file, it would start a new cluster if the directory is
+ * lost or not mounted.
  *
  * <p>The file is not in {@code conf.d}, because several nodes can have their settings in one
  * directory.
@@ -28,39 +27,48 @@ final class JoinedFile {
   }
 
   /**
-   * Writes the file if the node has joined a cluster. The script {@code mailraft} calls this after
-   * {@code node join} as the user who runs the script, because {@code node.user} often cannot write
-   * beside the settings.
-   *
-   * @param err receives a warning if the file cannot be written
-   * @throws ConfigException if the settings are invalid
+   * Returns whether the data directory is that of a node that has joined by token, or that of the
+   * first node of such a cluster. The first node has a certificate, and no other peer in its
+   * settings.
    */
-  static void write(Optional<Path> settings, PrintStream err) throws ConfigException {
-    MailraftConfig config = ConfigLoader.load(ConfigSources.of(settings)).config();
-    if (!Files.isReadable(MembershipFile.in(config.node().dataDir()))) {
-      return;
+  private static boolean hasClusterData(MailraftConfig config) {
+    Path data = config.node().dataDir();
+    return Files.isReadable(MembershipFile.in(data))
+        || (config.cluster().tls().isPresent()
+            && config.cluster().peers().size() == 1
+            && StoppedQueue.exists(data));
+  }
+
+  /**
+   * Writes the file if this node needs it. Changes nothing in the data directory, so root can call
+   * it: {@code node.user} often cannot write beside the settings.
+   *
+   * @return a warning if the file is needed and cannot be written
+   */
+  static Optional<String> write(Optional<Path> settings, MailraftConfig config) {
+    if (!hasClusterData(config)) {
+      return Optional.empty();
     }
     String consequence =
         "if its data directory is lost or not mounted, this node will start a new cluster and accept"
             + " mail";
     if (settings.isEmpty()) {
-      err.println(
-          "mailraft: warning: there is no settings file, so "
+      return Optional.of(
+          "there is no settings file, so "
               + consequence
-              + "; to prevent this, create one, and repeat this command with -c FILE");
-      return;
+              + "; to prevent this, create one, and start the node with -c FILE");
     }
     Path file = of(settings.get());
     try {
-      if (Files.exists(file) && Files.readString(file).strip().equals(config.node().id())) {
-        return;
+      if (!Files.exists(file) || !node(file).equals(config.node().id())) {
+        // Root must not follow a link of another user.
+        Files.deleteIfExists(file);
+        Files.writeString(file, config.node().id() + "\n", StandardOpenOption.CREATE_NEW);
       }
-      // Root must not follow a link of another user.
-      Files.deleteIfExists(file);
-      Files.writeString(file, config.node().id() + "\n", StandardOpenOption.CREATE_NEW);
+      return Optional.empty();
     } catch (IOException e) {
-      err.println(
-          "mailraft: warning: cannot write "
+      return Optional.of(
+          "cannot write "
               + FailureText.of(e)
               + "; without this file, "
               + consequence
@@ -69,26 +77,36 @@ final class JoinedFile {
     }
   }
 
+  private static String node(Path file) throws IOException {
+    return Files.readString(file).strip();
+  }
+
   /**
-   * Checks that a node that joined a cluster has its data directory.
+   * Checks that a node of a cluster has its data directory.
    *
-   * @throws ConfigException if the settings from the cluster are missing; the message says what to
+   * @throws ConfigException if the directory is missing or has other data; the message says what to
    *     do
    */
   static void check(Optional<Path> settings, MailraftConfig config)
       throws ConfigException, IOException {
-    Path received = MembershipFile.in(config.node().dataDir()).toAbsolutePath();
     Optional<Path> file = settings.map(JoinedFile::of).filter(Files::exists);
-    if (file.isEmpty() || Files.isReadable(received)) {
+    if (file.isEmpty() || config.cluster().peers().size() > 1) {
       return;
     }
-    String node = Files.readString(file.get()).strip();
+    String node = node(file.get());
+    Path data = config.node().dataDir();
+    // A joined node that has lost only the settings from its cluster has the default name.
+    if (Files.isReadable(MembershipFile.in(data))
+        || (hasClusterData(config) && node.equals(config.node().id()))) {
+      return;
+    }
     throw new ConfigException(
         """
-        cannot read %s, but this machine joined a cluster as node %s
+        this machine is node %s of a cluster, but %s does not have the data of this node
         - If the data directory is on another disk, mount it.
         - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join --replace %s".
-        - To start a new cluster, delete %s."""
-            .formatted(received, node, node, file.get()));
+        - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then join without --replace.
+        - To start a new cluster, as for a restore, delete %s."""
+            .formatted(node, data.toAbsolutePath(), node, file.get()));
   }
 }

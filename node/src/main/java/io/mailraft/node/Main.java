@@ -79,15 +79,16 @@ public final class Main {
     }
   }
 
-  /** Writes the {@link JoinedFile} after a join. */
+  /** Writes the {@link JoinedFile} as the caller of the script: after a join, or before a start. */
   private static int writeJoined(List<String> words, PrintStream err) {
     try {
       LocalCommand command = command(words);
       if (!command.asksHelp()) {
-        JoinedFile.write(command.file(), err);
+        JoinedFile.write(command.file(), ConfigLoader.load(command.sources()).config())
+            .ifPresent(warning -> err.println("mailraft: warning: " + warning));
       }
     } catch (IllegalArgumentException | ConfigException e) {
-      LOG.debug("the join itself has reported its wrong options and settings", e);
+      LOG.debug("the command itself reports its wrong options and settings", e);
     }
     return LocalCommand.OK;
   }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
     name = "rejoin",
     customSynopsis = "mailraft node rejoin [-d DIR | -c FILE] [--if-lost]",
     description =
-        "Repairs a stopped node whose data is lost or damaged: moves its replicas aside (they are not deleted) and copies all data from the other nodes. A majority of the cluster must be running. If interrupted, run it again to continue. Start the node afterwards.",
+        "Repairs a stopped node whose data is lost or damaged: moves its replicas aside (they are not deleted) and copies all data from the other nodes. The other nodes must run and be a majority; in a cluster of two, use \"mailraft node recover\" on the other node. If interrupted, run it again to continue. Start the node afterwards.",
     footer =
         "Exit status: 0 if the node can be started, 2 for a wrong command line, 74 if a file, disk or port cannot be used, 78 for invalid settings.")
 final class RejoinCommand extends LocalCommand {

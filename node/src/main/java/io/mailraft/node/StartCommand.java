@@ -146,6 +146,7 @@ final class StartCommand extends LocalCommand {
                     String description = node.start();
                     // Ratis has replaced the handler by its own, which only logs.
                     Thread.setDefaultUncaughtExceptionHandler(uncaught);
+                    JoinedFile.write(file(), config).ifPresent(LOG::warn);
                     started.set(true);
                     out.println(description);
                   } catch (IOException | RuntimeException e) {

@@ -166,7 +166,7 @@ final class ProblemFinder {
                     "node-down",
                     "Node " + node + " is down",
                     "its lease has expired",
-                    "start it; if its disk is lost, run \"mailraft node rejoin\" there first")
+                    "start it; if it has lost its data, its log names the command that repairs it")
                 .setNode(node)
                 .build());
       } else if (answers.missing().contains(node)) {

@@ -4,6 +4,7 @@ import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.host.RaftRejoin;
 import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
 import java.io.IOException;
@@ -43,12 +44,18 @@ public final class Rejoin {
    * Moves this node's replicas to another directory. No process may use the data directory.
    *
    * @return the new directory; empty if there were no replicas, or if an earlier call moved them
+   * @throws IOException if the other nodes are no majority; nothing is moved then
    */
   public static Optional<Path> moveAside(QueueSettings settings) throws IOException {
-    if (nodes(settings).size() == 1) {
+    List<String> nodes = nodes(settings);
+    if (nodes.size() == 1) {
       throw new IOException(
           "cannot rejoin: this node is the only one of its cluster, so there is no copy of its"
-              + " data");
+              + " data; restore a backup");
+    }
+    if (nodes.size() == 2) {
+      throw new IOException(
+          "cannot rejoin: " + StorageRegistration.repairAdvice(settings.node().id(), nodes, ""));
     }
     return RaftRejoin.moveAside(NodeReplicas.directory(settings));
   }

@@ -6,6 +6,7 @@ import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.StorageMembership;
+import io.mailraft.queue.raft.member.StorageReplacement;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
 import io.mailraft.queue.shard.Shard;
@@ -34,6 +35,11 @@ public final class StoppedQueue {
    */
   public static void checkBaseline(Path dataDirectory) throws IOException {
     StorageMembership.checkBaseline(NodeReplicas.directory(dataDirectory));
+  }
+
+  /** Returns whether a node has stored a queue in a data directory. Changes no file. */
+  public static boolean exists(Path dataDirectory) {
+    return StorageReplacement.hasStorage(NodeReplicas.directory(dataDirectory));
   }
 
   /** Returns the directory of the queue; empty if the node was never started. */

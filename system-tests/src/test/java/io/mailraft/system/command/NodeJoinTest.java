@@ -1,12 +1,14 @@
 package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.ops.Main;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.torture.faults.FakeClock;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +41,7 @@ class NodeJoinTest {
   @TempDir private Path directory = Path.of("");
   private final List<Process> processes = new ArrayList<>();
   private List<Integer> ports = List.of();
+  private Map<String, String> environment = Map.of();
   private SmtpSink sink;
 
   @BeforeEach
@@ -82,9 +86,10 @@ class NodeJoinTest {
     command.addAll(List.of(args));
     command.addAll(List.of("-d", directory.resolve(node).toString()));
     File log = directory.resolve(node + ".log").toFile();
+    ProcessBuilder builder = NodeLauncher.script().launch(directory.resolve(node), List.of());
+    builder.environment().putAll(environment);
     Process process =
-        NodeLauncher.script()
-            .launch(directory.resolve(node), List.of())
+        builder
             .command(command)
             .redirectErrorStream(true)
             .redirectOutput(log)
@@ -150,12 +155,11 @@ class NodeJoinTest {
     settings("n2", 3, "");
     first.destroy();
     assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    var _ = startNode("n1");
+    first = startNode("n1");
 
-    Process visible = script("n2", "node", "join", token);
-    assertThat(visible.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    assertThat(visible.exitValue()).isEqualTo(2);
-    assertThat(log("n2")).contains("must not be an argument").doesNotContain(token);
+    assertThat(failure("n2", 2, "node", "join", token))
+        .contains("must not be an argument")
+        .doesNotContain(token);
 
     assertThat(join(token, 0)).contains("this machine is node n2 of cluster mailraft, with n1");
     assertThat(join(token, 74)).contains("this machine is already node n2 of cluster mailraft");
@@ -174,13 +178,54 @@ class NodeJoinTest {
     Await.until(TIMEOUT, "the sink has the message", () -> sink.messages() == 1);
     assertThat(command("n1", notes, "audit")).contains("join node").doesNotContain(token);
 
-    // A disk that is not mounted: the node must not start a new cluster.
     second.destroy();
     assertThat(second.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    Files.move(directory.resolve("n2/data"), directory.resolve("n2/unmounted"));
-    Process refused = script("n2", "start");
-    assertThat(refused.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    assertThat(refused.exitValue()).as(log("n2")).isEqualTo(78);
-    assertThat(log("n2")).contains("joined a cluster as node n2", "node join --replace n2");
+    assertThat(failure("n2", 74, "node", "rejoin")).contains("node recover --without n2");
+    assertThat(directory.resolve("n2/data/raft.old-1")).doesNotExist();
+
+    first.destroy();
+    assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    // A disk that is not mounted: neither node may start a new cluster.
+    for (String node : List.of("n1", "n2")) {
+      Files.move(directory.resolve(node + "/data"), directory.resolve(node + "/unmounted"));
+      assertThat(failure(node, 78, "start"))
+          .contains("this machine is node " + node, "node join --replace " + node);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void nodes_that_were_killed_just_after_a_join_renew_their_expired_certificates()
+      throws Exception {
+    assumeTrue(FakeClock.unavailable().isEmpty(), () -> FakeClock.unavailable().orElseThrow());
+    settings("n1", 0, "cluster: { peers: { n1: \"127.0.0.1:%d\" } }".formatted(ports.get(6)));
+    settings("n2", 3, "");
+    Process first = startNode("n1");
+    String token =
+        command(
+            "n1", new StringWriter(), "node", "token", "--address", "127.0.0.1:" + ports.get(7));
+    first.destroy();
+    assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    first = startNode("n1");
+    var _ = join(token, 0);
+    for (Process node : List.of(startNode("n2"), first)) {
+      assertThat(node.destroyForcibly().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    }
+
+    try (FakeClock clock = FakeClock.create(directory.resolve("clock"))) {
+      clock.jump(Duration.ofDays(100));
+      environment = clock.environment();
+      var _ = script("n1", "start");
+      var _ = startNode("n2");
+      assertThat(log("n2")).contains("certificate of this node issued");
+    }
+  }
+
+  /** Runs a command that must end with an exit status, and returns its output. */
+  private String failure(String node, int exitStatus, String... args) throws Exception {
+    Process process = script(node, args);
+    assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).as(log(node)).isTrue();
+    assertThat(process.exitValue()).as(log(node)).isEqualTo(exitStatus);
+    return log(node);
   }
 }

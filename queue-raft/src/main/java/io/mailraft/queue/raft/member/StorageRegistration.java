@@ -6,6 +6,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.StoreException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -327,7 +328,26 @@ public final class StorageRegistration {
         + " has registered: "
         + settings.directory()
         + " was emptied or replaced. Its votes are lost, so this node cannot take part in"
-        + " elections. Run \"mailraft node rejoin\" to fetch all data from the other nodes";
+        + " elections; "
+        + repairAdvice(settings.node(), members.addresses().keySet(), "");
+  }
+
+  /**
+   * Returns how an operator repairs a node whose data is lost or damaged. A rejoin needs an
+   * election without this node, which the other node of two cannot win.
+   *
+   * @param nodes all nodes of the cluster; at least two
+   * @param options options of a command on this node, each with a blank before it
+   */
+  public static String repairAdvice(String node, Collection<String> nodes, String options) {
+    if (nodes.size() > 2) {
+      return "run \"mailraft node rejoin%s\" to copy all data from the other nodes, then start this node"
+          .formatted(options);
+    }
+    return ("the only other node is no majority; stop it, run \"mailraft node recover --without %s\""
+            + " there, and start it; then move the data directory of this node away, and add this"
+            + " machine with \"mailraft node token\" and \"mailraft node join --name %s\"")
+        .formatted(node, node);
   }
 
   private ManagedChannel open(HostPort address) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +59,14 @@ public final class StorageReplacement implements AutoCloseable {
     Files.move(replacement.created, directory);
     DurableFiles.sync(replacement.parent);
     return true;
+  }
+
+  /** Returns whether a directory has a storage, or gets one by {@link #completeInterrupted}. */
+  public static boolean hasStorage(Path directory) {
+    Path present = Files.exists(directory) ? directory : new StorageReplacement(directory).created;
+    return Stream.of(StorageMembership.NAME, CurrentMembers.NAME)
+        .map(present::resolve)
+        .anyMatch(Files::exists);
   }
 
   /** Returns the path of the new directory, which the caller creates. */
