@@ -26,7 +26,8 @@ tests:
       - { series: 'up{job="mailraft", instance="n1"}', values: '1x20' }
       - { series: 'up{job="mailraft", instance="n2"}', values: '0x20' }
       - { series: 'mailraft_queue_ready{instance="n1"}', values: '0x20' }
-      - { series: 'mailraft_raft_leading{group="shard-0", instance="n1"}', values: '0x20' }
+      - { series: 'mailraft_raft_leading{group="control", instance="n1"}', values: '0x20' }
+      - { series: 'mailraft_queue_shards_out{instance="n1"}', values: '1x20' }
     promql_expr_test:
       - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 10m
@@ -34,6 +35,19 @@ tests:
           - { labels: '{alertname="MailraftNodeDown"}', value: 1 }
           - { labels: '{alertname="MailraftNoLeader"}', value: 1 }
           - { labels: '{alertname="MailraftNotReady"}', value: 1 }
+
+  - name: one shard has no majority for ten minutes
+    interval: 1m
+    input_series:
+      - { series: 'mailraft_raft_leading{group="control", instance="n1"}', values: '1x20' }
+      - { series: 'mailraft_raft_leading{group="shard-0", instance="n1"}', values: '0x10 1x10' }
+      - { series: 'mailraft_queue_shards_out{instance="n1"}', values: '1x10 0x10' }
+    promql_expr_test:
+      - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="MailraftShardOut"}', value: 1 }
+      - { expr: 'ALERTS', eval_time: 15m, exp_samples: [] }
 
   - name: a node is sick for ten minutes
     interval: 1m

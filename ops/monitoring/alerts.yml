@@ -35,7 +35,7 @@ groups:
           runbook: docs/operate/alerts/node-sick.md
 
       - alert: MailraftNoLeader
-        expr: max by (group) (mailraft_raft_leading) == 0
+        expr: max by (group) (mailraft_raft_leading{group="control"}) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -43,6 +43,16 @@ groups:
           description: Most nodes of the cluster are down or cannot reach each other, so no mail is accepted. Mail that was accepted before is safe.
           remedy: Start the missing nodes, and check the network between the Raft ports.
           runbook: docs/operate/alerts/no-leader.md
+
+      - alert: MailraftShardOut
+        expr: min(mailraft_queue_shards_out) > 0 and on () max(mailraft_raft_leading{group="control"}) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Shards without a majority: {{ $value }}"
+          description: Most replicas of a shard are down, so its mail waits. The other shards accept and deliver mail.
+          remedy: Run "mailraft status", and start the nodes that it names.
+          runbook: docs/operate/alerts/shard-out.md
 
       - alert: MailraftDiskNearlyFull
         expr: mailraft_disk_free_bytes < 2e9

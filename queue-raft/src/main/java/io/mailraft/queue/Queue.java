@@ -69,6 +69,7 @@ import io.mailraft.queue.replica.NodeRequests;
 import io.mailraft.queue.replica.RecordCompatibility;
 import io.mailraft.queue.replica.ReplicaComparison;
 import io.mailraft.queue.replica.ReplicaHealth;
+import io.mailraft.queue.replica.ShardAvailability;
 import io.mailraft.queue.selection.QueueScans;
 import io.mailraft.queue.selection.SelectionList;
 import io.mailraft.queue.selection.SelectionOperations;
@@ -112,8 +113,6 @@ import java.util.function.Consumer;
  * future of {@link #joined} completes.
  */
 public final class Queue implements MessageSubmission, AutoCloseable {
-  /** Longest time without a leader that counts as an election. */
-  private static final Duration ELECTION_MAX = Duration.ofSeconds(10);
 
   private static final Duration CLUSTER_EVENT_TIMEOUT = Duration.ofSeconds(8);
   private static final Duration SUSPENSION_CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -236,7 +235,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             .thenApplyAsync(
                 held -> messageIdGenerator(idMark, clock, held.node()),
                 task -> Thread.ofVirtual().name("ids").start(task));
-    this.uploads = new UploadFactory(replicas, disk, ids, settings.queue().submitTimeout());
+    this.uploads = new UploadFactory(replicas, disk, ids, clock, settings.queue().submitTimeout());
     this.notifications =
         new Notifications(replicas, uploads, clock, settings.queue().submitTimeout());
   }
@@ -647,9 +646,16 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * @throws QueueException if no majority committed the event in time, or a node is too old
    */
   public void addClusterEvent(AddClusterEvent event) throws QueueException {
+    // Readers find such events in any shard.
+    int shard =
+        replicas.shardsForMail().stream()
+            .map(Shard::number)
+            .filter(replicas.availability()::hasLeader)
+            .findFirst()
+            .orElse(0);
     var _ =
         replicas
-            .shardClient(MessageId.CLUSTER.shard())
+            .shardClient(shard)
             .decide(
                 Record.newBuilder()
                     .setClusterEvent(StoredTexts.shortened(event, StoredTexts.TEXT_CHARS_MAX))
@@ -875,10 +881,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     if (disk.full()) {
       return Optional.of("the disk is nearly full (see queue.minFreeBytes)");
     }
-    return groups().stream()
-        .filter(group -> group.leader().isEmpty())
-        .findFirst()
-        .map(group -> group.name() + " has no leader")
+    if (replicas.groups().getFirst().leader().isEmpty()) {
+      return Optional.of("control has no leader");
+    }
+    return replicas
+        .availability()
+        .notReadyReason(replicas.shardsForMail().size())
         .or(health()::laggingReplica);
   }
 
@@ -887,18 +895,15 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * because mail waits for its end.
    */
   public Optional<String> refusalReason() {
-    Duration leaderless =
-        replicas.shardsForMail().stream()
-            .map(shard -> replicas.leaderlessFor(shard.number()))
-            .max(Duration::compareTo)
-            .orElse(Duration.ZERO);
-    if (leaderless.compareTo(ELECTION_MAX) < 0) {
+    if (!replicas.shardsForMail().stream()
+        .map(Shard::number)
+        .allMatch(replicas.availability()::isOut)) {
       return disk.problem();
     }
     List<String> unreachable = replicas.unreachableNodes();
     return Optional.of(
         "no leader for "
-            + ELECTION_MAX.toSeconds()
+            + ShardAvailability.ELECTION_MAX.toSeconds()
             + " s: a majority of the nodes must be running"
             + (unreachable.isEmpty() ? "" : "; unreachable: " + String.join(", ", unreachable)));
   }

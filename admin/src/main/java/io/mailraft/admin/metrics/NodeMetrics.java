@@ -59,6 +59,9 @@ public final class NodeMetrics {
     Gauge.builder("mailraft.queue.ready", queue, q -> q.notReadyReason().isEmpty() ? 1 : 0)
         .description("1 while mail can be accepted")
         .register(registry);
+    Gauge.builder("mailraft.queue.shards.out", queue, q -> q.health().shardsOut().size())
+        .description("shards that have had no leader for ten seconds")
+        .register(registry);
     for (FaultCause cause : FaultCause.values()) {
       Gauge.builder("mailraft.node.fault", queue, q -> q.health().faults().has(cause) ? 1 : 0)
           .description("1 while this node is sick for this cause")

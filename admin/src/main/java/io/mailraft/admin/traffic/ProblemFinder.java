@@ -123,24 +123,40 @@ final class ProblemFinder {
   }
 
   private void addGroups(List<Problem> problems) {
-    String leaderless =
-        queue.groups().stream()
-            .filter(group -> group.leader().isEmpty())
-            .map(GroupState::name)
-            .collect(Collectors.joining(", "));
-    if (!leaderless.isEmpty()) {
-      List<String> unreachable = queue.health().unreachableNodes();
+    List<GroupState> groups = queue.groups();
+    List<String> leaderless =
+        groups.stream().filter(group -> group.leader().isEmpty()).map(GroupState::name).toList();
+    List<String> unreachable = queue.health().unreachableNodes();
+    if (groups.getFirst().leader().isPresent() && leaderless.size() < groups.size() - 1) {
+      queue.health().shardsOut().forEach(shard -> problems.add(shardOut(shard, unreachable)));
+    } else if (!leaderless.isEmpty()) {
       problems.add(
           problem(
                   CRITICAL,
                   "no-majority",
-                  "No leader for " + leaderless + ", so no mail is accepted",
+                  "No leader for " + String.join(", ", leaderless) + ", so no mail is accepted",
                   unreachable.isEmpty()
                       ? "an election is in progress"
                       : "not reachable: " + String.join(", ", unreachable),
                   "start the missing nodes; a majority must be running")
               .build());
     }
+  }
+
+  private Problem shardOut(String shard, List<String> unreachable) {
+    List<String> replicas = queue.members().replicas(shard);
+    List<String> missing = replicas.stream().filter(unreachable::contains).toList();
+    return problem(
+            WARNING,
+            "shard-out",
+            "Mail in "
+                + shard
+                + " waits, because this shard has no majority; the other shards accept and deliver mail",
+            "its replicas are on "
+                + String.join(", ", replicas)
+                + (missing.isEmpty() ? "" : "; not reachable: " + String.join(", ", missing)),
+            "start the missing nodes")
+        .build();
   }
 
   private static boolean isMajority(Problem problem) {

@@ -98,13 +98,16 @@ final class EventBatchReader implements AutoCloseable {
 
   /**
    * Returns a batch that another node may have sent, with the same events. Returns nothing if some
-   * of them were deleted.
+   * of them were deleted, or are in a shard that cannot be read.
    *
    * @param end cursor after the last event of the batch
    * @param lost lost events that the batch reports
    */
   Optional<WebhookBatch> repeat(EventCursor end, Optional<WebhookBatch.Lost> lost)
       throws QueueException, InterruptedException {
+    if (!history.isAvailable(position, end)) {
+      return Optional.empty();
+    }
     List<RequestFormat.Entry> entries = new ArrayList<>();
     long endMillis = positionMillis;
     EventCursor cursor = position;

@@ -10,6 +10,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.replica.WebhookPositions;
+import io.mailraft.queue.store.ReplicaUnavailableException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -121,7 +122,7 @@ final class WebhookSender {
         }
       } catch (StateChangedException e) {
         LOG.debug("webhook state reloaded webhook={}", endpoint.name(), e);
-      } catch (QueueException e) {
+      } catch (QueueException | ReplicaUnavailableException e) {
         LOG.debug("webhook interrupted, retrying webhook={}", endpoint.name(), e);
         pause(QUEUE_RETRY);
       } catch (InterruptedException e) {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Command;
     name = "status",
     description = {
       "Shows the nodes, Raft groups, zones and problems of the cluster, as one node sees them.",
-      "Exit status: 0 if the node is ready and all nodes are live and not sick, 1 if not, 3 if the"
+      "Exit status: 0 if the node is ready, all nodes are live and not sick, and all groups have a leader, 1 if not, 3 if the"
           + " node cannot be reached."
     })
 public final class StatusCommand extends AdminCommand implements Callable<Integer> {
@@ -63,7 +63,9 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
     boolean isComplete =
         status.getNodesList().stream()
             .allMatch(node -> node.getLive() && node.getFaultsCount() == 0);
-    return status.getReady() && isComplete ? 0 : ExitStatus.FAILED;
+    boolean hasLeaders =
+        status.getGroupsList().stream().noneMatch(group -> group.getLeader().isEmpty());
+    return status.getReady() && isComplete && hasLeaders ? 0 : ExitStatus.FAILED;
   }
 
   private static void print(StatusResponse status, PrintWriter out) {

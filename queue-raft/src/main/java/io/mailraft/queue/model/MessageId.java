@@ -13,7 +13,7 @@ import java.util.HexFormat;
 public record MessageId(long stem, int shard) implements Comparable<MessageId> {
 
   /**
-   * Id in place of a message for events that concern the whole cluster. They are stored in shard 0.
+   * Id in place of a message for events that concern the whole cluster. Any shard can store them.
    */
   public static final MessageId CLUSTER = new MessageId(0, 0);
 

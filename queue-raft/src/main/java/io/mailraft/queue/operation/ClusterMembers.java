@@ -110,7 +110,7 @@ public final class ClusterMembers {
           if (list.placement().isCopying()) {
             throw MemberStore.refusal("a node copies a shard; add shards afterwards");
           }
-          return list.withShards(number);
+          return list.withShards(number, clock.millis());
         });
   }
 

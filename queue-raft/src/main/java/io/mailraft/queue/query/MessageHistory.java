@@ -201,8 +201,12 @@ public final class MessageHistory {
     int shards = replicas.shards().size();
     for (int i = 0; i < shards && remaining > 0; i++) {
       int number = (first + i) % shards;
-      TimelineReader shard = shard(number);
       Position last = end.map(cursors -> cursors.of(number)).orElse(Position.END);
+      // The position in a skipped shard is kept, so its events follow when a replica answers again.
+      if (end.isPresent() ? last.compareTo(cursor.of(number)) <= 0 : !group(number).isReadable()) {
+        continue;
+      }
+      TimelineReader shard = shard(number);
       Range range = shard.readStream(cursor.of(number), last, remaining);
       gap |= range.gap();
       remaining -= range.references().size();
@@ -287,7 +291,10 @@ public final class MessageHistory {
   public EventCursor at(Instant time) {
     EventCursor now = now();
     for (int number = 0; number < replicas.shards().size(); number++) {
-      Optional<Position> position = shard(number).positionAt(time.toEpochMilli());
+      Optional<Position> position =
+          group(number).isReadable()
+              ? shard(number).positionAt(time.toEpochMilli())
+              : Optional.empty();
       if (position.isPresent()) {
         now = now.with(number, position.get());
       }
@@ -301,6 +308,7 @@ public final class MessageHistory {
    */
   public Optional<Instant> deletedUntil() {
     return IntStream.range(0, replicas.shards().size())
+        .filter(number -> group(number).isReadable())
         .mapToObj(number -> shard(number).deletedUntilMillis())
         .flatMapToLong(OptionalLong::stream)
         .boxed()
@@ -325,6 +333,16 @@ public final class MessageHistory {
       }
     }
     return stream(after, Optional.of(end), limit, 0);
+  }
+
+  /** Returns false if {@link #between} would wait for a shard without a majority. */
+  public boolean isAvailable(EventCursor after, EventCursor end) {
+    return replicas.availability().out().stream()
+        .filter(shard -> end.of(shard).compareTo(after.of(shard)) > 0)
+        .allMatch(
+            shard ->
+                group(shard).isReadable()
+                    && group(shard).applied().index() >= end.of(shard).index());
   }
 
   private void awaitApplied(int shard, long index) throws QueueException, InterruptedException {

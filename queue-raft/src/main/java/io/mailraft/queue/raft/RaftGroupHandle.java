@@ -23,6 +23,11 @@ public interface RaftGroupHandle {
     return false;
   }
 
+  /** Returns false while this node has no replica of the group, and no node with one answers. */
+  default boolean isReadable() {
+    return true;
+  }
+
   /**
    * Proposes a record. The leader adds it to the next entry (group commit). The future completes
    * after the entry is on disk on a majority and applied on this node.

@@ -64,6 +64,9 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   /** Number of this node in the cluster; empty until it is known. */
   private volatile OptionalInt self = OptionalInt.empty();
 
+  /** Whether no replica has answered the last request for its status. */
+  private volatile boolean isSilent;
+
   private volatile boolean closed;
 
   /**
@@ -112,11 +115,13 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
       ReplicaStatus next = replicas.status(self, traffic.countedIndex(shard));
       traffic.add(shard, next.getResults());
       status = Optional.of(next);
+      isSilent = false;
     } catch (ReplicaUnavailableException e) {
       if (status.isPresent()) {
         LOG.warn("no replica answers group={} error=\"{}\"", name, e.getMessage());
       }
       status = Optional.empty();
+      isSilent = true;
     }
     leadership.changed();
   }
@@ -156,6 +161,11 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   @Override
   public boolean isRemote() {
     return true;
+  }
+
+  @Override
+  public boolean isReadable() {
+    return !isSilent;
   }
 
   @Override

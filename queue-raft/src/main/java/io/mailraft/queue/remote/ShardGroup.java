@@ -110,6 +110,11 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
   }
 
   @Override
+  public boolean isReadable() {
+    return current.isReadable();
+  }
+
+  @Override
   public CompletableFuture<ApplyResult> propose(Record record) {
     return current.propose(record);
   }

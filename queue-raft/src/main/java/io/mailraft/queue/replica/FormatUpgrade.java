@@ -7,6 +7,7 @@ import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +20,7 @@ public final class FormatUpgrade implements RaftGroupHandle.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(FormatUpgrade.class);
 
   private final List<RaftGroupHandle> groups;
+  private final ShardAvailability availability;
   private final ControlStateMachine control;
   private final String version;
 
@@ -26,7 +28,12 @@ public final class FormatUpgrade implements RaftGroupHandle.Listener {
    * @param groups the control group, then the shards; can grow
    * @param version version of this node, which error messages of older nodes name
    */
-  FormatUpgrade(List<RaftGroupHandle> groups, ControlStateMachine control, String version) {
+  FormatUpgrade(
+      List<RaftGroupHandle> groups,
+      ShardAvailability availability,
+      ControlStateMachine control,
+      String version) {
+    this.availability = availability;
     this.groups = groups;
     this.control = control;
     this.version = version;
@@ -38,10 +45,15 @@ public final class FormatUpgrade implements RaftGroupHandle.Listener {
     control.onChange(view -> raise());
   }
 
-  /** Returns whether every group of this node has the highest level that all nodes support. */
+  /**
+   * Returns whether every group of this node has the highest level that all nodes support. Shards
+   * that are out do not count.
+   */
   public boolean isComplete() {
     int common = common();
-    return groups.stream().allMatch(group -> group.applied().level() >= common);
+    return IntStream.range(0, groups.size())
+        .filter(group -> group == 0 || !availability.isOut(group - 1))
+        .allMatch(group -> groups.get(group).applied().level() >= common);
   }
 
   /** Returns the highest level that all nodes support. */

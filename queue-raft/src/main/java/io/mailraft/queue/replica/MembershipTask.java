@@ -362,6 +362,17 @@ public final class MembershipTask {
 
   /** Returns what the change of a node waits for, as known to this node; empty: nothing. */
   public String obstacleOf(String node) {
+    List<Integer> out = replicas.availability().out();
+    boolean changes =
+        control
+            .current()
+            .members()
+            .member(node)
+            .filter(member -> member.isPresent() && member.state() != Member.State.ACTIVE)
+            .isPresent();
+    if (changes && !out.isEmpty()) {
+      return "shard-" + out.getFirst() + " has no majority; see \"mailraft status\"";
+    }
     return obstacles.getOrDefault(node, "");
   }
 }

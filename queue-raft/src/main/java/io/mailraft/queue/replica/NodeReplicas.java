@@ -55,7 +55,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -115,7 +114,8 @@ public final class NodeReplicas implements AutoCloseable {
   private boolean closed;
   private final Map<String, PeerClient> peerClients = new ConcurrentHashMap<>();
   private final CurrentMembers members;
-  private final Map<Integer, Long> leaderlessSinceNanos = new HashMap<>();
+  private final ShardAvailability availability =
+      new ShardAvailability(shardGroups, this::isUnreachable, System::nanoTime);
   private final QueueTimer timer = new QueueTimer();
   private final PeriodicTasks tasks;
   private final RaftHost host;
@@ -218,7 +218,7 @@ public final class NodeReplicas implements AutoCloseable {
             timer);
     known = new RecordCompatibility(() -> control.current().nodes().values());
     host.onPropose(known);
-    upgrade = new FormatUpgrade(groups, control, settings.addresses().getVersion());
+    upgrade = new FormatUpgrade(groups, availability, control, settings.addresses().getVersion());
     placement =
         new LeadershipPlacement(
             self,
@@ -541,7 +541,7 @@ public final class NodeReplicas implements AutoCloseable {
     // A platform thread, because a node whose virtual threads are stalled must transfer its
     // leadership and renew its lease. These tasks must not block.
     PeriodicTasks upkeep = tasks.group(Thread.ofPlatform().daemon().name("queue-upkeep"));
-    upkeep.every("leader-watch", Duration.ofMillis(500), this::watchLeaders);
+    upkeep.every("leader-watch", Duration.ofMillis(500), availability::watch);
     upkeep.every(
         "node-faults",
         HealthReports.INTERVAL,
@@ -583,23 +583,13 @@ public final class NodeReplicas implements AutoCloseable {
     peerClients.values().forEach(PeerClient::connect);
   }
 
-  private synchronized void watchLeaders() {
-    for (int number = 0; number < groups.size(); number++) {
-      if (groups.get(number).leader().isPresent()) {
-        leaderlessSinceNanos.remove(number);
-      } else {
-        leaderlessSinceNanos.putIfAbsent(number, System.nanoTime());
-      }
-    }
+  public ShardAvailability availability() {
+    return availability;
   }
 
-  /** Returns for how long the leader of a shard has been unknown. */
-  public synchronized Duration leaderlessFor(int shard) {
-    Long since = leaderlessSinceNanos.get(shard + 1);
-    // A leader may have been elected since the last run of watchLeaders.
-    return since == null || groups.get(shard + 1).leader().isPresent()
-        ? Duration.ZERO
-        : Duration.ofNanos(System.nanoTime() - since);
+  private boolean isUnreachable(String node) {
+    PeerClient client = peerClients.get(node);
+    return client != null && client.isUnreachable();
   }
 
   /** Returns the other nodes that refuse connections or do not answer, sorted. */

@@ -38,6 +38,13 @@ public final class ReplicaHealth {
     return replicas.unreachableNodes();
   }
 
+  /** Returns the names of the shards that have had no leader for longer than an election takes. */
+  public List<String> shardsOut() {
+    return replicas.availability().out().stream()
+        .map(shard -> replicas.shardGroups().get(shard).name())
+        .toList();
+  }
+
   /** Returns the faults of this node. */
   public NodeFaults faults() {
     return replicas.faults();
@@ -57,11 +64,15 @@ public final class ReplicaHealth {
    * Returns since when the oldest queued, claimed or deferred delivery of each zone is due, as Unix
    * time in milliseconds. A delivery is due from the start of its upload, or from the requested
    * time of sending. Zones without such deliveries are missing. The result is empty for some time
-   * after the start of this node, until it has counted the deliveries of all shards.
+   * after the start of this node, until it has counted the deliveries of all shards. Shards of
+   * which no replica answers are left out.
    */
   public Optional<Map<String, Long>> oldest() {
     Map<String, Long> oldest = new TreeMap<>();
     for (Shard shard : replicas.shards()) {
+      if (!replicas.shardGroups().get(shard.number()).isReadable()) {
+        continue;
+      }
       Optional<Map<String, Long>> counted = shard.oldest();
       if (counted.isEmpty()) {
         return Optional.empty();

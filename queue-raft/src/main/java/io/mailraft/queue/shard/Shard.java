@@ -84,6 +84,9 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    */
   public static final String OTHER_REQUEST = "the idempotency key was used for another request";
 
+  /** Time for which a shard keeps an idempotency key. */
+  public static final Duration KEYS_REMEMBERED = HistoryRetention.KEYS_REMEMBERED;
+
   /** Delay before the leader start is retried. */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 

@@ -6,9 +6,13 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.replica.DiskSpaceMonitor;
 import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.ShardAvailability;
 import io.mailraft.queue.shard.Shard;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +24,7 @@ public final class UploadFactory {
   private final NodeReplicas replicas;
   private final DiskSpaceMonitor disk;
   private final CompletableFuture<MessageIdGenerator> ids;
+  private final InstantSource clock;
   private final Duration timeout;
   private final UploadMemory memory = new UploadMemory(Runtime.getRuntime().maxMemory() / 8);
   private final AtomicInteger turn = new AtomicInteger();
@@ -32,7 +37,9 @@ public final class UploadFactory {
       NodeReplicas replicas,
       DiskSpaceMonitor disk,
       CompletableFuture<MessageIdGenerator> ids,
+      InstantSource clock,
       Duration timeout) {
+    this.clock = clock;
     this.replicas = replicas;
     this.disk = disk;
     this.ids = ids;
@@ -58,7 +65,7 @@ public final class UploadFactory {
     if (!ids.isDone() || ids.isCompletedExceptionally()) {
       throw new QueueException(Reason.NO_MAJORITY, "this node has not joined the cluster yet");
     }
-    if (replicas.leaderlessFor(shard.number()).compareTo(timeout) > 0) {
+    if (replicas.availability().leaderlessFor(shard.number()).compareTo(timeout) > 0) {
       throw new QueueException(
           Reason.NO_MAJORITY,
           "shard "
@@ -90,26 +97,59 @@ public final class UploadFactory {
     // The key's own shard first, then all others: the key belonged to another shard if shards were
     // added since it was stored.
     int home = key.shard(shards.size());
-    Optional<Shard.KeyedMessage> first =
-        IntStream.range(0, shards.size())
-            .mapToObj(i -> shards.get((home + i) % shards.size()))
-            .flatMap(shard -> shard.keyed(key.record()).stream())
-            .findFirst();
-    if (first.isPresent() && !first.get().fingerprint().equals(key.fingerprint())) {
-      throw new QueueException(Reason.KEY_USED, Shard.OTHER_REQUEST);
+    Optional<Integer> unknown = Optional.empty();
+    for (int i = 0; i < shards.size(); i++) {
+      int shard = (home + i) % shards.size();
+      boolean isReadable = replicas.shardGroups().get(shard).isReadable();
+      Optional<Shard.KeyedMessage> found =
+          isReadable ? shards.get(shard).keyed(key.record()) : Optional.empty();
+      if (found.isPresent()) {
+        if (!found.get().fingerprint().equals(key.fingerprint())) {
+          throw new QueueException(Reason.KEY_USED, Shard.OTHER_REQUEST);
+        }
+        return Optional.of(found.get().id());
+      }
+      // The remaining replicas of a shard that is out can lack keys that it has confirmed.
+      if ((!isReadable || replicas.availability().isOut(shard)) && canHave(shard, key)) {
+        unknown = Optional.of(shard);
+      }
     }
-    return first.map(Shard.KeyedMessage::id);
+    if (unknown.isPresent()) {
+      throw new QueueException(
+          Reason.NO_MAJORITY,
+          "the idempotency key belongs to shard " + unknown.get() + ", which has no majority");
+    }
+    return Optional.empty();
   }
 
-  /** Returns the next shard that this node leads. If it leads none, returns the next shard. */
+  /** Returns whether a key belongs to a shard, or did so before shards were added recently. */
+  private boolean canHave(int shard, RequestKey key) {
+    long sinceAddition = clock.millis() - replicas.members().list().shardsAddedMillis();
+    int fewest =
+        sinceAddition < Shard.KEYS_REMEMBERED.toMillis() ? 1 : replicas.shardsForMail().size();
+    return IntStream.rangeClosed(fewest, replicas.shards().size())
+        .anyMatch(number -> key.shard(number) == shard);
+  }
+
+  /**
+   * Returns the next shard that this node leads. If it leads none, returns the next one with a
+   * leader, or else the one whose election is most likely to end.
+   */
   private Shard choose(List<Shard> shards) {
-    int start = Math.floorMod(turn.getAndIncrement(), shards.size());
+    int next = turn.getAndIncrement();
+    int start = Math.floorMod(next, shards.size());
     for (int i = 0; i < shards.size(); i++) {
       Shard shard = shards.get((start + i) % shards.size());
       if (replicas.shardClient(shard.number()).group().leading()) {
         return shard;
       }
     }
-    return shards.get(start);
+    ShardAvailability availability = replicas.availability();
+    List<Shard> led =
+        shards.stream().filter(shard -> availability.hasLeader(shard.number())).toList();
+    return led.isEmpty()
+        ? Collections.min(
+            shards, Comparator.comparing(shard -> availability.leaderlessFor(shard.number())))
+        : led.get(Math.floorMod(next, led.size()));
   }
 }

@@ -27,10 +27,15 @@ import java.util.stream.Collectors;
  *     settings
  * @param all members and removed nodes by name, sorted
  * @param shards number of shards; 0 if none was added since the first start
+ * @param shardsAddedMillis time of the last addition of shards, Unix milliseconds; 0: none
  * @param placement nodes that have a replica of each shard
  */
 public record MemberList(
-    long version, Map<String, Member> all, int shards, ReplicaPlacement placement) {
+    long version,
+    Map<String, Member> all,
+    int shards,
+    long shardsAddedMillis,
+    ReplicaPlacement placement) {
   /** No members are stored, because the list was never changed. */
   public static final MemberList NONE = of(Map.of());
 
@@ -45,7 +50,7 @@ public record MemberList(
   public static MemberList of(Map<String, HostPort> configured) {
     Map<String, Member> members = new TreeMap<>();
     configured.forEach((name, address) -> members.put(name, Member.first(name, address)));
-    return new MemberList(0, members, 0, new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()));
+    return new MemberList(0, members, 0, 0, new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()));
   }
 
   /**
@@ -65,7 +70,7 @@ public record MemberList(
 
   /** Returns this list with another placement. */
   MemberList with(ReplicaPlacement next) {
-    return new MemberList(version, all, shards, next);
+    return new MemberList(version, all, shards, shardsAddedMillis, next);
   }
 
   /**
@@ -115,7 +120,11 @@ public record MemberList(
     }
     int replicas = stored.getReplicas() == 0 ? ClusterConfig.REPLICAS : stored.getReplicas();
     return new MemberList(
-        stored.getVersion(), members, stored.getShards(), new ReplicaPlacement(replicas, placed));
+        stored.getVersion(),
+        members,
+        stored.getShards(),
+        stored.getShardsAddedMillis(),
+        new ReplicaPlacement(replicas, placed));
   }
 
   /** Returns the stored form. */
@@ -124,6 +133,7 @@ public record MemberList(
         StoredMembers.newBuilder()
             .setVersion(version)
             .setShards(shards)
+            .setShardsAddedMillis(shardsAddedMillis)
             .setReplicas(placement.replicas());
     placement
         .shards()
@@ -158,23 +168,28 @@ public record MemberList(
   public MemberList with(Member member) {
     Map<String, Member> next = new TreeMap<>(all);
     next.put(member.name(), member);
-    return new MemberList(version + 1, next, shards, placement);
+    return new MemberList(version + 1, next, shards, shardsAddedMillis, placement);
   }
 
   /** Returns the next version of this list, with another number of shards. */
-  public MemberList withShards(int number) {
-    return new MemberList(version + 1, all, number, placement);
+  public MemberList withShards(int number, long nowMillis) {
+    return new MemberList(version + 1, all, number, nowMillis, placement);
   }
 
   /** Returns the next version of this list, with another number of wanted replicas. */
   public MemberList withReplicas(int number) {
     return new MemberList(
-        version + 1, all, shards, new ReplicaPlacement(number, placement.shards()));
+        version + 1,
+        all,
+        shards,
+        shardsAddedMillis,
+        new ReplicaPlacement(number, placement.shards()));
   }
 
   /** Returns the next version of this list, in which a node has copied a shard. */
   public MemberList withCopied(String group, String node) {
-    return new MemberList(version + 1, all, shards, placement.copied(group, node));
+    return new MemberList(
+        version + 1, all, shards, shardsAddedMillis, placement.copied(group, node));
   }
 
   /**
@@ -199,7 +214,12 @@ public record MemberList(
         (name, member) ->
             next.put(
                 name, member.with(name.equals(node) ? Member.State.ACTIVE : Member.State.REMOVED)));
-    return new MemberList(Math.max(version + 1, nowMillis), next, shards, everywhere().placement());
+    return new MemberList(
+        Math.max(version + 1, nowMillis),
+        next,
+        shards,
+        shardsAddedMillis,
+        everywhere().placement());
   }
 
   /**
