@@ -5,6 +5,10 @@ import java.util.Locale;
 
 /** Reason why a running node is sick. Each one has a row in {@code docs/operate/sick-nodes.md}. */
 public enum FaultCause {
+  NO_CONNECTIONS(
+      "check the firewall, the routes and the source addresses of that machine", Handover.NOTHING),
+  NO_DNS(
+      "check the name servers of that machine (dns.servers), and its firewall", Handover.NOTHING),
   STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
   DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP);
 

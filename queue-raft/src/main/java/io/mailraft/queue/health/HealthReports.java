@@ -30,7 +30,12 @@ public final class HealthReports {
   /** Nodes with an open request. They get no second one, so requests cannot pile up. */
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-  private record TimedReport(HealthReport report, long requestedNanos) {}
+  /**
+   * A report with its time.
+   *
+   * @param requestedNanos monotonic time of the request; the report was created afterwards
+   */
+  public record TimedReport(HealthReport report, long requestedNanos) {}
 
   /**
    * @param request requests the report of a node. The future must fail if the connection is lost
@@ -66,14 +71,23 @@ public final class HealthReports {
 
   /** Returns the report of a node; empty if the node has not answered recently. */
   public Optional<HealthReport> of(String node) {
+    return timed(node).map(TimedReport::report);
+  }
+
+  /** Returns the same as {@link #of}, with the time of the report. */
+  public Optional<TimedReport> timed(String node) {
     return Optional.ofNullable(reports.get(node))
-        .filter(last -> nanoClock.getAsLong() - last.requestedNanos() < AGE_MAX.toNanos())
-        .map(TimedReport::report);
+        .filter(last -> nanoClock.getAsLong() - last.requestedNanos() < AGE_MAX.toNanos());
   }
 
   /** Returns the faults of a node; none if the node has not answered recently. */
   public List<Fault> faults(String node) {
     return of(node).map(HealthReport::getFaultsList).orElse(List.of());
+  }
+
+  /** Returns whether a node has recently reported a fault that keeps it from receivers. */
+  public boolean reachesNoReceivers(String node) {
+    return has(node, FaultCause.NO_CONNECTIONS) || has(node, FaultCause.NO_DNS);
   }
 
   /** Returns whether a node has recently reported a fault with this cause. */

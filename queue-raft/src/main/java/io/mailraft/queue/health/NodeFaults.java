@@ -2,8 +2,10 @@ package io.mailraft.queue.health;
 
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.HealthReport;
+import io.mailraft.api.link.ReceiverContact;
 import java.time.InstantSource;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,6 +23,8 @@ public final class NodeFaults {
   private final Map<FaultCause, Supplier<Optional<String>>> detectors = new ConcurrentHashMap<>();
   private volatile Map<FaultCause, Fault> present = Map.of();
 
+  private volatile Supplier<List<ReceiverContact>> contacts = List::of;
+
   public NodeFaults(InstantSource clock) {
     this.clock = clock;
   }
@@ -36,6 +40,11 @@ public final class NodeFaults {
     if (detectors.putIfAbsent(cause, detector) != null) {
       throw new IllegalStateException("second detector of " + cause.label());
     }
+  }
+
+  /** Sets the source of this node's results with receivers, which must not block. */
+  public void reportContacts(Supplier<List<ReceiverContact>> source) {
+    contacts = source;
   }
 
   /** Calls all detectors. Called periodically, on one thread. */
@@ -87,6 +96,9 @@ public final class NodeFaults {
 
   /** Returns the report for other nodes. */
   public HealthReport report() {
-    return HealthReport.newBuilder().addAllFaults(present.values()).build();
+    return HealthReport.newBuilder()
+        .addAllFaults(present.values())
+        .addAllContacts(contacts.get())
+        .build();
   }
 }

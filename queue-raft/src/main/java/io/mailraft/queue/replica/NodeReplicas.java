@@ -176,6 +176,7 @@ public final class NodeReplicas implements AutoCloseable {
                                 groups.getFirst().view(), webhooks, shard, shards.size())),
             traffic,
             shards::size,
+            reports::reachesNoReceivers,
             parentTasks);
     members = members(settings);
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -24,6 +25,7 @@ import java.util.stream.IntStream;
  * @param unread returns the events of a shard that webhooks still need
  * @param traffic counts the results of deliveries
  * @param number returns the number of shards, which share the space for timelines and lanes
+ * @param reachesNoReceivers returns whether the node with a name reports such a fault
  * @param tasks runs the tasks of the leaders
  */
 public record ShardFactory(
@@ -34,6 +36,7 @@ public record ShardFactory(
     IntFunction<Optional<UnreadEvents>> unread,
     TrafficHistory traffic,
     IntSupplier number,
+    Predicate<String> reachesNoReceivers,
     PeriodicTasks tasks) {
   private static final String GROUP = "shard-";
 
@@ -48,6 +51,7 @@ public record ShardFactory(
         shard -> Optional.empty(),
         new TrafficHistory(),
         () -> 1,
+        node -> false,
         new PeriodicTasks());
   }
 
@@ -62,7 +66,8 @@ public record ShardFactory(
             () -> settings.queue().timeline().maxBytes() / number.getAsInt(),
             () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
             () -> unread.apply(shard),
-            () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt()),
+            () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt(),
+            reachesNoReceivers),
         clock,
         control,
         traffic,

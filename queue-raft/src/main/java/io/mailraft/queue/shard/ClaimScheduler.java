@@ -22,11 +22,14 @@ import io.mailraft.queue.store.ReadView;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -40,6 +43,9 @@ import java.util.function.Supplier;
  * domain with ten. Within a lane, the oldest delivery goes first. For each zone, a node requests a
  * number of claims; this number includes the claims that it holds. The scheduler only proposes
  * claims. Apply verifies each of them against the state (I4), and events report the result.
+ *
+ * <p>A sick node gets only claims of zones that no other node serves (I14). A retry goes to another
+ * node than the last attempt if one has room.
  *
  * <p><b>Cost.</b> Each lane has a cursor. Every queued delivery before the cursor is already
  * proposed, so a scan starts where the previous one ended and skips the tombstones of claimed rows.
@@ -65,6 +71,9 @@ final class ClaimScheduler implements ShardEvents {
   /** Maximum number of lanes in a row without a claim: no node has room, or all is suspended. */
   private static final int MISSES_MAX = 16;
 
+  /** Maximum number of queued retries whose last node is known. */
+  private static final int RETRIES_MAX = 20_000;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Runnable wake;
   private final NodeClaimsTable nodes;
@@ -75,6 +84,11 @@ final class ClaimScheduler implements ShardEvents {
   private final Function<String, OptionalInt> owners;
   private final ClaimOutbox outbox = new ClaimOutbox();
   private final SuspensionFilter suspensions;
+
+  /** Node of the last attempt of queued retries, the oldest entry first. */
+  private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
+
+  private Set<Integer> sickNodes = Set.of();
 
   /** Number of deliveries to read next while an account is suspended. */
   private int skipRows = 1;
@@ -151,6 +165,26 @@ final class ClaimScheduler implements ShardEvents {
       }
     }
     wake.run();
+  }
+
+  /** Sets the nodes that cannot reach receivers. Called periodically. */
+  void followSickNodes(Set<Integer> sick) {
+    lock.lock();
+    try {
+      sickNodes = Set.copyOf(sick);
+      updateAvoidedNodes();
+    } finally {
+      lock.unlock();
+    }
+    wakeForWork();
+  }
+
+  private void updateAvoidedNodes() {
+    Set<Integer> avoided = new HashSet<>(sickNodes);
+    avoided.addAll(reassignments.overflowingNodes());
+    if (nodes.avoid(avoided)) {
+      rotation.unparkAll();
+    }
   }
 
   /** Loads the current state. Called once, before any event. */
@@ -309,6 +343,7 @@ final class ClaimScheduler implements ShardEvents {
       Map<Integer, ClaimDeliveries.Builder> plans = new LinkedHashMap<>();
       try {
         int left = PLAN_MAX - planReassignments(plans);
+        updateAvoidedNodes();
         for (LaneRotation.Zone zone : List.copyOf(rotation.zones().values())) {
           left -= planLimited(zone, left, plans);
           left -= planOpen(zone, left, plans);
@@ -420,8 +455,22 @@ final class ClaimScheduler implements ShardEvents {
     } else {
       rotation.leave(lane);
     }
-    picked.forEach(delivery -> propose(plans, to.getKey(), nodeClaims, lane, delivery));
+    for (DeliveryId delivery : picked) {
+      Map.Entry<Integer, NodeClaims> node =
+          hasFailed(delivery, to.getKey())
+              ? nodes.nodeWithMostRoom(lane, Set.of(to.getKey())).orElse(to)
+              : to;
+      propose(plans, node.getKey(), node.getValue(), lane, delivery);
+    }
     return picked.isEmpty() && !suspended.isEmpty() ? ALL_SUSPENDED : picked.size();
+  }
+
+  /** Returns whether a node was the last one that has tried a delivery. */
+  private boolean hasFailed(DeliveryId delivery, int node) {
+    OptionalInt handedOverBy = reassignments.handedOverBy(delivery);
+    return handedOverBy.isPresent()
+        ? handedOverBy.getAsInt() == node
+        : Objects.equals(lastNodes.get(delivery), node);
   }
 
   /**
@@ -594,9 +643,33 @@ final class ClaimScheduler implements ShardEvents {
   }
 
   @Override
+  public void onHandedOver(DeliveryId delivery, int nextNode) {
+    lock.lock();
+    try {
+      reassignments.announceHandover(delivery, nextNode);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void onRetried(DeliveryId delivery, int lastNode) {
+    lock.lock();
+    try {
+      lastNodes.putLast(delivery, lastNode);
+      if (lastNodes.size() > RETRIES_MAX) {
+        lastNodes.pollFirstEntry();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
   public void onClaimed(DeliveryId delivery, ClaimOwner owner) {
     lock.lock();
     try {
+      lastNodes.remove(delivery);
       reassignments.remove(delivery);
       if (proposed.remove(delivery) == null) {
         // Proposed by an earlier leader, or by this one before its proposal failed.

@@ -7,6 +7,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
+import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
@@ -107,6 +108,10 @@ final class DeliveryTable {
     record Redirected(DeliveryId delivery, String source) implements Event {}
 
     record Unfit(DeliveryId delivery) implements Event {}
+
+    record HandedOver(DeliveryId delivery, int nextNode) implements Event {}
+
+    record Retried(DeliveryId delivery, int lastNode) implements Event {}
 
     record Claimed(DeliveryId delivery, ClaimOwner owner) implements Event {}
 
@@ -247,7 +252,9 @@ final class DeliveryTable {
    * node.
    */
   void returnClaim(DeliveryId delivery, Outcome outcome, Batch batch) {
-    if (outcome.getUnfit()) {
+    if (outcome.hasNextNode()) {
+      events.add(new Event.HandedOver(delivery, outcome.getNextNode()));
+    } else if (outcome.getUnfit()) {
       events.add(new Event.Unfit(delivery));
     } else if (!outcome.getSource().isEmpty()) {
       events.add(new Event.Redirected(delivery, outcome.getSource()));
@@ -283,6 +290,7 @@ final class DeliveryTable {
             .setFirstMillis(before.getFirstMillis() == 0 ? stampMillis : before.getFirstMillis())
             .setLastMillis(stampMillis)
             .setNextMillis(next)
+            .setDeferredBy(node)
             .setReply(outcome.getReply())
             .setCategoryValue(outcome.getCategoryValue())
             // The next zone has sources of its own.
@@ -790,6 +798,10 @@ final class DeliveryTable {
   }
 
   private void requeue(DeliveryId delivery, StoredDelivery row, Batch batch) {
+    // A greylisting host would defer an attempt from another address again.
+    if (row.hasDeferredBy() && row.getCategory() != ReplyCategory.GREYLISTED) {
+      events.add(new Event.Retried(delivery, row.getDeferredBy()));
+    }
     StoredDelivery after =
         row.toBuilder()
             .setState(DeliveryState.QUEUED)

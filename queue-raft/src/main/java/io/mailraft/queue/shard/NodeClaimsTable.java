@@ -22,6 +22,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   private final int self;
   private final Map<Integer, NodeClaims> nodeClaims = new HashMap<>();
   private final Map<Integer, ShardStateMachine.Fence> fences = new HashMap<>();
+  private Set<Integer> avoided = Set.of();
 
   /**
    * @param self number of this node, which is preferred among equal nodes because its replica
@@ -67,6 +68,31 @@ final class NodeClaimsTable implements Reassignments.Nodes {
         && fence.epoch() == holder.epoch;
   }
 
+  /**
+   * Sets the nodes that get only claims of zones which no other node serves. Returns whether they
+   * have changed.
+   */
+  boolean avoid(Set<Integer> next) {
+    boolean changed = !next.equals(avoided);
+    avoided = Set.copyOf(next);
+    return changed;
+  }
+
+  @Override
+  public boolean isPassedOver(int node, Lane lane) {
+    return avoided.contains(node)
+        && nodeClaims.entrySet().stream()
+            .anyMatch(other -> !avoided.contains(other.getKey()) && serves(other, lane));
+  }
+
+  private boolean serves(Map.Entry<Integer, NodeClaims> node, Lane lane) {
+    return node.getValue().takes(lane.zone()) && mayClaim(node.getKey(), node.getValue());
+  }
+
+  private boolean isCandidate(Map.Entry<Integer, NodeClaims> node, Lane lane) {
+    return serves(node, lane) && !isPassedOver(node.getKey(), lane);
+  }
+
   @Override
   public int room(int node, Lane lane) {
     return of(node).room(lane);
@@ -74,8 +100,13 @@ final class NodeClaimsTable implements Reassignments.Nodes {
 
   /** Returns the node with the most room for a lane; empty if no node has room. */
   Optional<Map.Entry<Integer, NodeClaims>> nodeWithMostRoom(Lane lane) {
+    return nodeWithMostRoom(lane, Set.of());
+  }
+
+  /** Returns the node with the most room for a lane that is not excluded. */
+  Optional<Map.Entry<Integer, NodeClaims>> nodeWithMostRoom(Lane lane, Set<Integer> excluded) {
     return nodeClaims.entrySet().stream()
-        .filter(entry -> mayClaim(entry.getKey(), entry.getValue()))
+        .filter(entry -> !excluded.contains(entry.getKey()) && isCandidate(entry, lane))
         .filter(entry -> entry.getValue().room(lane) > 0)
         .max(
             Comparator.<Map.Entry<Integer, NodeClaims>>comparingInt(
@@ -87,8 +118,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   public OptionalInt otherNode(Lane lane, Set<Integer> excluded) {
     return nodeClaims.entrySet().stream()
         .filter(entry -> !excluded.contains(entry.getKey()))
-        .filter(entry -> entry.getValue().takes(lane.zone()))
-        .filter(entry -> mayClaim(entry.getKey(), entry.getValue()))
+        .filter(entry -> isCandidate(entry, lane))
         .max(Comparator.comparingInt(entry -> entry.getValue().room(lane)))
         .map(entry -> OptionalInt.of(entry.getKey()))
         .orElse(OptionalInt.empty());
@@ -101,7 +131,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   boolean isLimited(Lane lane) {
     boolean any = false;
     for (Map.Entry<Integer, NodeClaims> entry : nodeClaims.entrySet()) {
-      if (entry.getValue().takes(lane.zone()) && mayClaim(entry.getKey(), entry.getValue())) {
+      if (isCandidate(entry, lane)) {
         if (!entry.getValue().isLimited(lane)) {
           return false;
         }
@@ -113,13 +143,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
 
   /** Returns why no node takes the queued deliveries of a lane. */
   String waitCause(Lane lane) {
-    boolean served =
-        nodeClaims.entrySet().stream()
-            .anyMatch(
-                entry ->
-                    entry.getValue().takes(lane.zone())
-                        && mayClaim(entry.getKey(), entry.getValue()));
-    if (!served) {
+    if (nodeClaims.entrySet().stream().noneMatch(entry -> serves(entry, lane))) {
       return "no node delivers for zone " + lane.zone();
     }
     return isLimited(lane)

@@ -43,6 +43,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -388,7 +389,11 @@ final class ShardLeader implements AutoCloseable {
 
   private void requeue() throws InterruptedException {
     scheduler.followSuspensions(this::queuedLanes);
-    scheduler.wakeForWork();
+    scheduler.followSickNodes(
+        control.get().nodes().values().stream()
+            .filter(node -> settings.reachesNoReceivers().test(node.name()))
+            .map(NodeRecord::number)
+            .collect(Collectors.toSet()));
     releaseDue();
     reroute();
   }

@@ -3,6 +3,7 @@ package io.mailraft.queue.shard;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -17,6 +18,8 @@ import java.util.function.Supplier;
  *     read the cluster document
  * @param unread returns the events that a reader of the event stream still needs
  * @param laneBytesMax returns the heap for the lanes with queued or claimed deliveries
+ * @param reachesNoReceivers returns whether the node with a name reports that it cannot reach
+ *     receivers
  */
 public record ShardSettings(
     Duration rememberEnded,
@@ -25,7 +28,8 @@ public record ShardSettings(
     LongSupplier timelineBytesMax,
     Supplier<Optional<ExpirySettings>> expiry,
     Supplier<Optional<UnreadEvents>> unread,
-    LongSupplier laneBytesMax) {
+    LongSupplier laneBytesMax,
+    Predicate<String> reachesNoReceivers) {
 
   /** Settings of a shard without readers of the event stream and without a limit of lanes. */
   public ShardSettings(
@@ -41,6 +45,7 @@ public record ShardSettings(
         () -> timelineBytesMax,
         expiry,
         Optional::empty,
-        () -> Long.MAX_VALUE);
+        () -> Long.MAX_VALUE,
+        node -> false);
   }
 }

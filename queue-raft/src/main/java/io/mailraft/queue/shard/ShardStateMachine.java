@@ -203,6 +203,10 @@ final class ShardStateMachine implements ReplicatedState {
       case DeliveryTable.Event.Redirected(DeliveryId delivery, String source) ->
           to.onRedirected(delivery, source);
       case DeliveryTable.Event.Unfit(DeliveryId delivery) -> to.onUnfit(delivery);
+      case DeliveryTable.Event.HandedOver(DeliveryId delivery, int nextNode) ->
+          to.onHandedOver(delivery, nextNode);
+      case DeliveryTable.Event.Retried(DeliveryId delivery, int lastNode) ->
+          to.onRetried(delivery, lastNode);
       case DeliveryTable.Event.Claimed(DeliveryId delivery, ClaimOwner owner) ->
           to.onClaimed(delivery, owner);
       case DeliveryTable.Event.Unclaimed(DeliveryId delivery, ClaimOwner owner) ->

@@ -61,7 +61,8 @@ class HistoryRetentionTest {
             () -> bytesMax,
             Optional::empty,
             unread,
-            () -> Long.MAX_VALUE));
+            () -> Long.MAX_VALUE,
+            node -> false));
   }
 
   private void apply(Record.Builder record) {

@@ -131,7 +131,8 @@ class LaneMemoryTest {
             () -> {
               checks.incrementAndGet();
               return bytesMax.get();
-            });
+            },
+            node -> false);
     ClusterState control = new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0));
     try (ShardLeader leader =
         new ShardLeader(

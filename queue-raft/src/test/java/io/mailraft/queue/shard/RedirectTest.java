@@ -14,6 +14,8 @@ import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.model.MessageId;
@@ -33,9 +35,10 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Deliveries that must be sent from a source of another node. */
+/** Deliveries that must be sent from a source of another node, or that a node cannot send. */
 class RedirectTest {
   private static final int ONE = 1;
   private static final int TWO = 2;
@@ -248,6 +251,123 @@ class RedirectTest {
     assertThat(others).containsEntry(first, Others.ALL_OTHERS);
   }
 
+  private void handOver(int from, MessageId id, int to) {
+    outcome(from, id, Outcome.newBuilder().setKind(OutcomeKind.RETURNED).setNextNode(to));
+  }
+
+  private void deferAndRetry(int node, MessageId id, ReplyCategory category) {
+    outcome(node, id, Outcome.newBuilder().setKind(OutcomeKind.DEFERRED).setCategory(category));
+    apply(
+        Record.newBuilder()
+            .setRequeue(
+                RequeueDue.newBuilder()
+                    .addDeliveries(DeliveryRef.newBuilder().setId(id.toByteString()).setSeq(1))));
+  }
+
+  @Test
+  void i14_a_delivery_without_an_answer_goes_to_the_named_node_and_no_further() {
+    MessageId first = store();
+    List.of(ONE, TWO, THREE).forEach(node -> attach(node, 5));
+    assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
+    handOver(ONE, first, THREE);
+    assertThat(claimOnce()).isEqualTo(Map.of(THREE, List.of(first)));
+    assertThat(others).containsEntry(first, Others.NO_OTHERS);
+  }
+
+  @Test
+  void i14_a_third_node_gets_the_delivery_if_the_named_node_fails() {
+    MessageId first = store();
+    attach(ONE, 9);
+    claimOnce();
+    attach(TWO, 5);
+    attach(THREE, 5);
+    handOver(ONE, first, THREE);
+    fence(THREE, false);
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+  }
+
+  @Test
+  void i14_a_node_that_fails_at_once_neither_keeps_mail_nor_empties_the_queue() {
+    int messages = 3 * Reassignments.HANDOVERS_MAX;
+    IntStream.range(0, messages).forEach(_ -> store());
+    attach(ONE, 64);
+    attach(TWO, 4);
+    Set<MessageId> delivered = new HashSet<>();
+    Set<MessageId> handedOver = new HashSet<>();
+    for (var claimed = claimOnce(); !claimed.isEmpty(); claimed = claimOnce()) {
+      for (MessageId id : claimed.getOrDefault(ONE, List.of())) {
+        assertThat(handedOver.add(id)).as("first claim of the failing node").isTrue();
+        handOver(ONE, id, TWO);
+      }
+      for (MessageId id : claimed.getOrDefault(TWO, List.of())) {
+        outcome(TWO, id, Outcome.newBuilder().setKind(OutcomeKind.DELIVERED));
+        delivered.add(id);
+      }
+      assertThat(handedOver.size() - delivered.size())
+          .isLessThanOrEqualTo(Reassignments.HANDOVERS_MAX + 64);
+    }
+    assertThat(delivered).hasSize(messages);
+  }
+
+  @Test
+  void i14_a_sick_node_gets_only_mail_that_no_other_node_can_send() {
+    attach(ONE, 5);
+    attach(TWO, 1);
+    scheduler.followSickNodes(Set.of(ONE));
+    MessageId first = store();
+    MessageId second = store();
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+
+    scheduler.followSickNodes(Set.of());
+    assertThat(claimOnce()).as("recovered").isEqualTo(Map.of(ONE, List.of(second)));
+
+    scheduler.followSickNodes(Set.of(ONE, TWO));
+    MessageId third = store();
+    assertThat(claimOnce()).as("all are sick").isEqualTo(Map.of(ONE, List.of(third)));
+
+    scheduler.followSickNodes(Set.of(ONE));
+    attach(TWO, 0);
+    MessageId fourth = store();
+    assertThat(claimOnce()).as("only node of the zone").isEqualTo(Map.of(ONE, List.of(fourth)));
+  }
+
+  @Test
+  void i14_a_delivery_does_not_follow_its_source_to_a_sick_node() {
+    MessageId first = store();
+    attach(ONE, 5);
+    attach(TWO, 5);
+    scheduler.followSickNodes(Set.of(TWO));
+    claimOnce();
+    giveBack(first, SOURCE);
+    assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
+    assertThat(others).containsEntry(first, Others.NO_OTHERS);
+  }
+
+  @Test
+  void i14_a_retry_prefers_another_node_but_does_not_wait_for_it() {
+    MessageId first = store();
+    attach(ONE, 5);
+    attach(TWO, 1);
+    assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
+    deferAndRetry(ONE, first, ReplyCategory.TEMPORARY_SYSTEM);
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+
+    MessageId second = store();
+    assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(second)));
+    deferAndRetry(ONE, second, ReplyCategory.TEMPORARY_SYSTEM);
+    assertThat(claimOnce()).as("the other node is full").isEqualTo(Map.of(ONE, List.of(second)));
+  }
+
+  @Test
+  void a_retry_after_greylisting_does_not_avoid_its_node() {
+    MessageId first = store();
+    attach(ONE, 5);
+    attach(TWO, 1);
+    claimOnce();
+    deferAndRetry(ONE, first, ReplyCategory.GREYLISTED);
+    assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
+  }
+
   /** Two nodes that can claim, with room in some lanes. */
   private static final class Two implements Reassignments.Nodes {
     private final Set<Integer> mayClaim = new HashSet<>(Set.of(ONE, TWO));
@@ -256,6 +376,11 @@ class RedirectTest {
     @Override
     public boolean mayClaim(int node) {
       return mayClaim.contains(node);
+    }
+
+    @Override
+    public boolean isPassedOver(int node, Lane lane) {
+      return false;
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Deliveries that a node returned during an attempt, either because they must be sent from a source
@@ -32,6 +33,9 @@ import java.util.function.Predicate;
  * has not tried. So the attempt ends at the last node at the latest, by a transmission or a
  * deferral. A new leader does not know earlier returns, so a node may have to return a delivery
  * again.
+ *
+ * <p>A node that gets no answer from the receiver <em>hands the delivery over</em> to one other
+ * node. That node cannot pass it on, so a receiver that is down is not tried by every node.
  *
  * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, of which only the head is
  * checked, and by node and lane. One plan checks only a few lanes for which a node has no room.
@@ -49,6 +53,12 @@ public final class Reassignments {
    */
   private static final int ATTEMPTS_MAX = 5 * MAX;
 
+  /**
+   * Number of waiting handovers from which a node is passed over. A node that fails at once would
+   * otherwise move the whole queue here.
+   */
+  public static final int HANDOVERS_MAX = 1_000;
+
   private static final int MISSES_MAX = 16;
   private static final long WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
@@ -56,6 +66,9 @@ public final class Reassignments {
   public interface Nodes {
     /** Returns whether a node can get claims. */
     boolean mayClaim(int node);
+
+    /** Returns whether a node gets no claims of a lane, because better nodes serve its zone. */
+    boolean isPassedOver(int node, Lane lane);
 
     /** Returns how many more claims of a lane a node has room for. */
     int room(int node, Lane lane);
@@ -69,18 +82,31 @@ public final class Reassignments {
    *
    * @param source source of that node from which the delivery must be sent; empty if any source
    *     will do
+   * @param handedOverBy node that got no answer from the receiver; empty for other reasons
    */
   public record Reassignment(
-      DeliveryId delivery, Lane lane, int node, Optional<String> source, long untilNanos) {}
+      DeliveryId delivery,
+      Lane lane,
+      int node,
+      Optional<String> source,
+      OptionalInt handedOverBy,
+      long untilNanos) {}
 
   /** Reason for which a node returned a delivery that is about to be queued. */
-  private record Request(Optional<String> source, OptionalInt owner, boolean unfit) {}
+  private record Request(Optional<String> source, OptionalInt node, Cause cause) {}
+
+  private enum Cause {
+    SOURCE,
+    UNFIT,
+    NO_ANSWER
+  }
 
   /** Attempt during which a node returned the delivery. */
   private static final class Attempt {
     /** Nodes that cannot send the delivery, or had no room in time. */
     private final Set<Integer> unfit = new HashSet<>(2);
 
+    private OptionalInt handedOverBy = OptionalInt.empty();
     private boolean last;
   }
 
@@ -94,6 +120,10 @@ public final class Reassignments {
 
   private final Map<Integer, LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>>> byNode =
       new HashMap<>();
+
+  /** Number of waiting deliveries by the node that has handed them over. */
+  private final Map<Integer, Integer> handovers = new HashMap<>();
+
   private volatile boolean any;
 
   /**
@@ -106,12 +136,18 @@ public final class Reassignments {
 
   /** Called before a returned delivery is queued, if the owner of a source must send it. */
   public void announce(DeliveryId delivery, String source, OptionalInt owner) {
-    requests.put(delivery, new Request(Optional.of(source), owner, false));
+    requests.put(delivery, new Request(Optional.of(source), owner, Cause.SOURCE));
   }
 
   /** Called before a returned delivery is queued, if any other node must send it. */
   public void announceUnfit(DeliveryId delivery) {
-    requests.put(delivery, new Request(Optional.empty(), OptionalInt.empty(), true));
+    requests.put(delivery, new Request(Optional.empty(), OptionalInt.empty(), Cause.UNFIT));
+  }
+
+  /** Called before a returned delivery is queued, if its node got no answer from the receiver. */
+  public void announceHandover(DeliveryId delivery, int nextNode) {
+    requests.put(
+        delivery, new Request(Optional.empty(), OptionalInt.of(nextNode), Cause.NO_ANSWER));
   }
 
   /**
@@ -125,8 +161,12 @@ public final class Reassignments {
       return;
     }
     Attempt attempt = attempts.computeIfAbsent(delivery, key -> new Attempt());
-    if (request.unfit()) {
+    if (request.cause() != Cause.SOURCE) {
       attempt.unfit.add(node);
+    }
+    if (request.cause() == Cause.NO_ANSWER) {
+      attempt.handedOverBy = OptionalInt.of(node);
+      attempt.last = true;
     }
     if (attempts.size() > ATTEMPTS_MAX) {
       attempts.pollFirstEntry();
@@ -150,13 +190,19 @@ public final class Reassignments {
       attempt.last = true;
       return false;
     }
-    OptionalInt node = request.unfit() ? nodes.otherNode(lane, attempt.unfit) : request.owner();
-    if (node.isEmpty() || !nodes.mayClaim(node.getAsInt())) {
+    OptionalInt node = nextNode(request, attempt, lane);
+    if (node.isEmpty()) {
       return false;
     }
     Reassignment reassignment =
         new Reassignment(
-            delivery, lane, node.getAsInt(), request.source(), nanoClock.getAsLong() + WAIT_NANOS);
+            delivery,
+            lane,
+            node.getAsInt(),
+            request.source(),
+            attempt.handedOverBy,
+            nanoClock.getAsLong() + WAIT_NANOS);
+    attempt.handedOverBy.ifPresent(from -> handovers.merge(from, 1, Integer::sum));
     waiting.put(delivery, reassignment);
     byNode
         .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
@@ -164,6 +210,32 @@ public final class Reassignments {
         .put(delivery, reassignment);
     any = true;
     return true;
+  }
+
+  private OptionalInt nextNode(Request request, Attempt attempt, Lane lane) {
+    OptionalInt named = request.node();
+    if (named.isPresent()
+        && nodes.mayClaim(named.getAsInt())
+        && !nodes.isPassedOver(named.getAsInt(), lane)) {
+      return named;
+    }
+    return request.cause() == Cause.SOURCE
+        ? OptionalInt.empty()
+        : nodes.otherNode(lane, attempt.unfit);
+  }
+
+  /** Returns the nodes that hand deliveries over faster than other nodes take them. */
+  public Set<Integer> overflowingNodes() {
+    return handovers.entrySet().stream()
+        .filter(count -> count.getValue() >= HANDOVERS_MAX)
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the node that has handed a delivery over in the present attempt, if any. */
+  public OptionalInt handedOverBy(DeliveryId delivery) {
+    Attempt attempt = attempts.get(delivery);
+    return attempt == null ? OptionalInt.empty() : attempt.handedOverBy;
   }
 
   /** Returns whether other nodes are left for a delivery that a node has claimed. */
@@ -205,6 +277,7 @@ public final class Reassignments {
   public void remove(DeliveryId delivery) {
     Reassignment reassignment = waiting.remove(delivery);
     if (reassignment != null) {
+      reassignment.handedOverBy().ifPresent(from -> handovers.merge(from, -1, Integer::sum));
       LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes =
           byNode.get(reassignment.node());
       if (lanes != null) {
@@ -313,6 +386,7 @@ public final class Reassignments {
     attempts.clear();
     waiting.clear();
     byNode.clear();
+    handovers.clear();
     any = false;
   }
 }

@@ -24,6 +24,15 @@ public interface ShardEvents {
    */
   void onUnfit(DeliveryId delivery);
 
+  /**
+   * Called before {@link #onQueued} if a node got no answer from the receiver, and names another
+   * node for the attempt.
+   */
+  void onHandedOver(DeliveryId delivery, int nextNode);
+
+  /** Called before {@link #onQueued} if the next attempt should avoid the node of the last one. */
+  void onRetried(DeliveryId delivery, int lastNode);
+
   /** Called when a delivery was claimed. */
   void onClaimed(DeliveryId delivery, ClaimOwner owner);
 
