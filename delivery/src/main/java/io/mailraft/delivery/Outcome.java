@@ -108,6 +108,9 @@ public sealed interface Outcome {
   /** The node that owns a source, because the delivery must use that source. */
   record ToSource(String source) implements Reassignment {}
 
+  /** One other node, because this node got no answer from the receiver. */
+  record ToNode(int number) implements Reassignment {}
+
   /** Any other node that has not returned the delivery, because this node has no usable source. */
   record ToOthers() implements Reassignment {}
 }

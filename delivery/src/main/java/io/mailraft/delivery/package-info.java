@@ -20,6 +20,7 @@
  *   <li>{@code content}: the last changes of a message: conversions by {@code mail.mime},
  *       signatures by {@code dkim}.
  *   <li>{@code smtp}: one connection to one host. It knows no zones.
+ *   <li>{@code reach}: which receivers the nodes reach, and whether this node is sick.
  *   <li>{@code schedule}: which claims use which connection, and when.
  *   <li>{@code status}: what the engine reports about its work.
  * </ul>
@@ -36,7 +37,8 @@
  *       without a reply is deferred as "in doubt".
  *   <li>I9: at most two chunks of a message are read ahead of the socket.
  *   <li>A zone has at most the connections that its assignment allows. Connections that are being
- *       opened or closed count, and those of a removed zone with the same name.
+ *       opened or closed count, and those of a removed zone with the same name. The test
+ *       connections of a node that gets no answers do not count.
  * </ul>
  *
  * <h2>Threads</h2>
@@ -55,9 +57,10 @@
  *
  * <p>Network errors defer, after the site's other hosts and addresses were tried: 4.4.1 (no
  * connection), 4.4.2 (connection lost, timeout), 4.4.3 (DNS), 4.5.0 (not SMTP). A host that cannot
- * be reached, or leaves a command unanswered, is not used for a minute. Without a free socket,
- * claims wait for up to 30 s and then return to the queue. Content that cannot be read, or has
- * another size than the envelope says, is never sent in part.
+ * be reached, or leaves a command unanswered, is not used for a minute. If no host has answered,
+ * one other node tries before the delivery is deferred. Without a free socket, claims wait for up
+ * to 30 s and then return to the queue. Content that cannot be read, or has another size than the
+ * envelope says, is never sent in part.
  *
  * <p>Limits on recipients per transaction and messages per connection are learned from replies.
  * Recipients that were refused because of such a limit are sent again at once.

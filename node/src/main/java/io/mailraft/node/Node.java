@@ -37,6 +37,7 @@ import io.mailraft.ingress.IngressModule;
 import io.mailraft.node.adapter.DemandAdapter;
 import io.mailraft.node.adapter.OwnListeners;
 import io.mailraft.node.adapter.QueueDeliveryAdapter;
+import io.mailraft.node.adapter.ReachabilityAdapter;
 import io.mailraft.node.adapter.RefusalAdapter;
 import io.mailraft.node.adapter.ReplicatedStsPolicies;
 import io.mailraft.node.adapter.ZoneAdapter;
@@ -48,6 +49,7 @@ import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -170,6 +172,7 @@ public final class Node implements AutoCloseable {
         new SignedReturnPaths(queue::settings, security.secrets(), clock);
     DeliveryProbes probes = new DeliveryProbes(policy.automaticSuppression());
     this.delivery = createDelivery(context, returnPaths, probes);
+    ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
     this.claimPath = policy.createClaimPath(delivery);
     this.feedback = new FeedbackModule(context, security, policy, returnPaths, delivery.dns());
     this.admin =
@@ -224,7 +227,8 @@ public final class Node implements AutoCloseable {
             outcomes,
             demand,
             demand,
-            new RefusalAdapter(context.node(), queue)),
+            new RefusalAdapter(context.node(), queue),
+            new ReachabilityAdapter(context.node(), queue)),
         new SigningContentConverter(signingKeys, work, context.clock(), metrics),
         replies,
         metrics);
@@ -280,6 +284,7 @@ public final class Node implements AutoCloseable {
     security.joins().renewCertificate(background);
     policy.access().start();
     clusterLog.start(background);
+    background.every("reachability", HealthReports.INTERVAL, delivery::checkReachability);
     HttpServers httpServers = openHttp();
     try {
       queue.joined().get();

@@ -76,12 +76,16 @@ public final class FakeDnsServer implements AutoCloseable {
    * @throws IOException if no port is free for both UDP and TCP
    */
   public static FakeDnsServer start() throws IOException {
-    InetAddress loopback = InetAddress.ofLiteral("127.0.0.1");
+    return on("127.0.0.1");
+  }
+
+  /** Starts a server like {@link #start}, on another address of this machine. */
+  public static FakeDnsServer on(String literal) throws IOException {
+    InetAddress address = InetAddress.ofLiteral(literal);
     for (int i = 0; i < PORT_TRIES; i++) {
-      ServerSocket tcp = new ServerSocket(0, 50, loopback);
+      ServerSocket tcp = new ServerSocket(0, 50, address);
       try {
-        DatagramSocket udp =
-            new DatagramSocket(new InetSocketAddress(loopback, tcp.getLocalPort()));
+        DatagramSocket udp = new DatagramSocket(new InetSocketAddress(address, tcp.getLocalPort()));
         FakeDnsServer server = new FakeDnsServer(udp, tcp);
         Thread.ofVirtual().name("dns-udp").start(server::serveUdp);
         Thread.ofVirtual().name("dns-tcp").start(server::serveTcp);

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -97,6 +98,13 @@ public final class DnsResolver {
     record Failed(String detail) implements Answer {}
   }
 
+  /**
+   * A query that a name server has answered.
+   *
+   * @param nanos time of the answer, by the monotonic clock
+   */
+  public record AnsweredQuery(String name, int type, long nanos) {}
+
   private record Question(String name, int type, boolean hostsFile)
       implements Comparable<Question> {
     /** Keeps hash tables fast if a sender chooses names with the same hash. */
@@ -119,6 +127,7 @@ public final class DnsResolver {
   private final boolean trusted;
   private final String servers;
   private volatile boolean authenticatedSeen;
+  private volatile Optional<AnsweredQuery> lastAnswered = Optional.empty();
 
   public DnsResolver(DnsConfig config, Executor executor) {
     List<InetSocketAddress> addresses =
@@ -166,6 +175,16 @@ public final class DnsResolver {
       throw new IllegalArgumentException("invalid dns.trustAnchors: " + trustAnchors, e);
     }
     return validating;
+  }
+
+  /** Returns the addresses of the name servers, for messages. */
+  public String servers() {
+    return servers;
+  }
+
+  /** Returns the last query with an answer, which can be negative; empty if there was none. */
+  public Optional<AnsweredQuery> lastAnswered() {
+    return lastAnswered;
   }
 
   /** Returns whether answers are authenticated. */
@@ -307,7 +326,17 @@ public final class DnsResolver {
         .thenApply(result -> answer(result, question.type(), recorder.authenticated()))
         .exceptionally(e -> failed(question, e))
         .thenApply(answer -> budget.failure().map(e -> failed(question, e)).orElse(answer))
-        .whenComplete((answer, thrown) -> budget.release());
+        .whenComplete((answer, thrown) -> budget.release())
+        .thenApply(answer -> remember(question, answer));
+  }
+
+  private Answer remember(Question question, Answer answer) {
+    // The hosts file says nothing about the name servers.
+    if (!question.hostsFile() && !(answer instanceof Answer.Failed)) {
+      lastAnswered =
+          Optional.of(new AnsweredQuery(question.name(), question.type(), System.nanoTime()));
+    }
+    return answer;
   }
 
   private Answer answer(LookupResult result, int type, boolean authenticated) {

@@ -14,6 +14,8 @@ import io.mailraft.delivery.SuspensionCheck;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.delivery.reach.ConnectionCheck;
+import io.mailraft.delivery.reach.Reachability;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -175,6 +177,7 @@ public final class DeliveryEngine implements AutoCloseable {
             new SendPermitQueues(queue.permits(), loops),
             new ConnectionLimits(loops),
             new SourceHealthCache(),
+            new Reachability(queue.others(), dns),
             new LimitedDomainMemory(),
             queue.demand(),
             classifier,
@@ -280,6 +283,23 @@ public final class DeliveryEngine implements AutoCloseable {
     List<Executor> all = new ArrayList<>();
     loops.forEach(all::add);
     return all;
+  }
+
+  /** Returns which receivers this node reaches, and its faults. */
+  public Reachability reachability() {
+    return resources.reachability();
+  }
+
+  /**
+   * Tests whether this node is the cause of failed attempts. Called once a second, by one thread.
+   */
+  public void checkReachability() {
+    ConnectionCheck.Tester tester =
+        (zone, host) -> Optional.ofNullable(zones.get(zone)).flatMap(known -> known.test(host));
+    if (resources.reachability().check(tester, System.nanoTime())) {
+      resources.connectionContext().failures().clear();
+      resources.healthCache().endPausesWithoutAnswer();
+    }
   }
 
   /** Returns the resolver of all DNS lookups. */

@@ -5,6 +5,7 @@ import io.mailraft.delivery.LeaseCheck;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.delivery.reply.RefusalListener;
 
 /**
@@ -16,6 +17,7 @@ import io.mailraft.delivery.reply.RefusalListener;
  * @param permits source of the right to send, for zones and sites with a rate
  * @param demand receives how many claims the engine can use
  * @param refusals receives the refusals of remote hosts
+ * @param others nodes that can get the deliveries to which this node gets no answer
  */
 public record QueueConnection(
     MessageContentReader contents,
@@ -23,4 +25,5 @@ public record QueueConnection(
     OutcomeSink outcomes,
     SendPermits permits,
     ClaimDemandListener demand,
-    RefusalListener refusals) {}
+    RefusalListener refusals,
+    OtherNodes others) {}

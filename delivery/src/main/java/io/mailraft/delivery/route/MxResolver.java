@@ -80,6 +80,16 @@ public final class MxResolver {
         security);
   }
 
+  /** Returns the route to one MX host, or to the next hop if the zone has one. */
+  public static Route.ToSite ofHost(ZoneConfig zone, String host) {
+    return zone.host()
+        .map(nextHop -> fixed(nextHop, zone.port(), zone.security()))
+        .orElseGet(
+            () ->
+                Route.ToSite.of(
+                    List.of(new Route.Host(0, host, literal(host))), zone.port(), DomainTls.NONE));
+  }
+
   /**
    * Finds the route of a domain in a zone. Never throws or completes exceptionally.
    *

@@ -2,6 +2,7 @@ package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.ClaimDemandListener;
+import io.mailraft.delivery.reach.Reachability;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.MxResolver;
@@ -28,6 +29,7 @@ public record EngineResources(
     SendPermitQueues permitQueues,
     ConnectionLimits connectionLimits,
     SourceHealthCache healthCache,
+    Reachability reachability,
     LimitedDomainMemory limitedDomains,
     ClaimDemandListener demand,
     ReplyClassifier classifier,

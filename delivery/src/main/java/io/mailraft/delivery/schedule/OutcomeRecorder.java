@@ -196,6 +196,14 @@ public final class OutcomeRecorder {
         new Outcome.Returned(activeClaim.claim(), reason, new Outcome.ToSource(source)));
   }
 
+  /** Requeues the claim for another node, because this node got no answer from the receiver. */
+  void handedOver(ActiveClaim activeClaim, int node, SmtpReply reason) {
+    report(
+        activeClaim,
+        new Outcome.Returned(
+            activeClaim.claim(), cut(reason) + "; another node tries", new Outcome.ToNode(node)));
+  }
+
   /** Requeues the claim in another zone, or defers it if a host refused it before. */
   void toZone(ActiveClaim activeClaim, String zone, SmtpReply reason) {
     if (activeClaim.refusal().isPresent()) {

@@ -24,6 +24,9 @@ final class PendingOutcomes {
 
   private record ZoneChange(ActiveClaim claim, String zone, SmtpReply reason) {}
 
+  private record HandedOver(ActiveClaim claim, int node, SmtpReply reason) {}
+
+  private final List<HandedOver> handovers = new ArrayList<>(0);
   private final List<ZoneChange> zoneChanges = new ArrayList<>(0);
   private final List<Redirect> redirects = new ArrayList<>(0);
   private final List<ActiveClaim> unfit = new ArrayList<>(0);
@@ -46,6 +49,11 @@ final class PendingOutcomes {
   /** Adds a claim for which this node has no usable source, so that another node tries. */
   void unfit(ActiveClaim claim) {
     unfit.add(claim);
+  }
+
+  /** Adds a claim that another node tries, because this node got no answer. */
+  void handedOver(ActiveClaim claim, int node, SmtpReply reason) {
+    handovers.add(new HandedOver(claim, node, reason));
   }
 
   /** Adds claims that a host refused. */
@@ -75,6 +83,7 @@ final class PendingOutcomes {
       recorder.redirected(redirect.claim(), redirect.source());
     }
     unfit.forEach(recorder::noUsableSource);
+    handovers.forEach(one -> recorder.handedOver(one.claim(), one.node(), one.reason()));
     for (ZoneChange change : zoneChanges) {
       recorder.toZone(change.claim(), change.zone(), change.reason());
     }

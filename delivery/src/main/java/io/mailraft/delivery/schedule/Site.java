@@ -106,6 +106,9 @@ final class Site {
   /** Time in which no further connection is opened, with the reason; empty if there is none. */
   Optional<Hold> hold = Optional.empty();
 
+  /** Time since which this node waits for any answer of the hosts; empty if it waits for none. */
+  Optional<Long> silentSinceNanos = Optional.empty();
+
   /** Time of the next review. */
   Optional<Long> reviewNanos = Optional.empty();
 

@@ -2,6 +2,7 @@ package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
@@ -14,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Consequences of failures at a site: its sources are paused, and waiting claims are deferred,
- * returned to the queue, or moved to other sources. Guarded by the zone's lock.
+ * returned to the queue, or moved to other sources or nodes. Guarded by the zone's lock.
  */
 final class SiteFailures {
   /** Sources that are tried before the claims of an unreachable site are deferred. */
@@ -40,13 +41,16 @@ final class SiteFailures {
   private final SiteRegistry sites;
   private final ConnectionScheduler scheduler;
   private final DomainClaimLimiter claimLimiter;
+  private final Handovers handovers;
 
   SiteFailures(
       String zone,
       DeliveryMetrics metrics,
       SiteRegistry sites,
       ConnectionScheduler scheduler,
-      DomainClaimLimiter claimLimiter) {
+      DomainClaimLimiter claimLimiter,
+      Handovers handovers) {
+    this.handovers = handovers;
     this.zone = zone;
     this.metrics = metrics;
     this.sites = sites;
@@ -56,7 +60,8 @@ final class SiteFailures {
 
   /**
    * Handles an attempt that led to no connection. While the site has other connections, its claims
-   * wait for those. Otherwise another source is tried, and without one the claims are deferred.
+   * wait for those. Otherwise another source is tried, and without one the claims go to another
+   * node or are deferred.
    */
   void onConnectFailed(
       SiteSource siteSource,
@@ -96,7 +101,7 @@ final class SiteFailures {
         };
     if (site.connections() == 0 && !triesOn) {
       site.misses = 0;
-      endClaims(site, failure, reply, route, outcomes);
+      endClaims(site, failure, reply, route, nowNanos, outcomes);
       if (!otherSource && failure != ConnectionAttempt.Failure.NOWHERE) {
         claimLimiter.onAllSourcesPaused(site, nowNanos);
       }
@@ -108,8 +113,13 @@ final class SiteFailures {
       ConnectionAttempt.Failure failure,
       SmtpReply reply,
       AttemptRoute route,
+      long nowNanos,
       PendingOutcomes outcomes) {
     List<ActiveClaim> waiting = site.drain();
+    if (site.refusedBy().isEmpty()
+        && (failure == ConnectionAttempt.Failure.UNSUITED || NoAnswer.isReason(reply))) {
+      waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
+    }
     switch (failure) {
       case BLOCKLISTED -> deferBlocklisted(waiting, reply, route, outcomes);
       case NOWHERE, REFUSES_ALL_MAIL -> outcomes.refused(waiting, reply, route);
@@ -190,6 +200,7 @@ final class SiteFailures {
 
   /**
    * Defers the claims of a site whose sources are all paused, with the reason of the first pause.
+   * Another node tries if no host has answered.
    */
   void deferPaused(Site site, long nowNanos, PendingOutcomes outcomes) {
     List<ActiveClaim> waiting = site.drain();
@@ -209,7 +220,12 @@ final class SiteFailures {
           SmtpReply.of(451, "4.7.1", "All sources are blocklisted: " + pause.get().reply().text());
       deferBlocklisted(waiting, reply, route, outcomes);
     } else {
-      outcomes.deferred(waiting, pause.get().reply(), route);
+      SmtpReply reply = pause.get().reply();
+      if (site.refusedBy().isEmpty()
+          && (pause.get().cause() == SourceHealth.Cause.UNSUITED || NoAnswer.isReason(reply))) {
+        waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
+      }
+      outcomes.deferred(waiting, reply, route);
     }
   }
 

@@ -10,6 +10,8 @@ import io.mailraft.config.value.TlsLevel;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SuspensionCheck;
 import io.mailraft.delivery.ZoneAssignment;
+import io.mailraft.delivery.reach.ConnectionCheck;
+import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.route.Route;
@@ -98,6 +100,9 @@ public final class Zone
   @GuardedBy("lock")
   private final ZoneConnections connections;
 
+  @GuardedBy("lock")
+  private final Handovers handovers;
+
   /** Connections of {@link #predecessors}, which count as this zone's. */
   @GuardedBy("lock")
   private int inherited;
@@ -135,8 +140,10 @@ public final class Zone
         new ConnectionScheduler(
             sites, resources.connectionLimits(), assignment.connections() - inherited);
     this.reviews = new SiteReviewTimer(resources.loops(), this::review);
+    this.handovers = new Handovers(name, resources.reachability());
     this.connections =
-        new ZoneConnections(name, resources, sites, scheduler, claimLimiter, reviews, this);
+        new ZoneConnections(
+            name, resources, sites, scheduler, claimLimiter, reviews, handovers, this);
     synchronized (lock) {
       claimLimiter.wants(claimsWanted());
     }
@@ -319,8 +326,12 @@ public final class Zone
     }
   }
 
-  /** Limits the domains whose route lookups are slow, so that they do not delay other mail. */
+  /**
+   * Limits the domains whose route lookups are slow, so that they do not delay other mail, and
+   * hands their claims over.
+   */
   private void checkLookups() {
+    PendingOutcomes outcomes = new PendingOutcomes();
     synchronized (lock) {
       lookupCheckScheduled = false;
       long now = System.nanoTime();
@@ -328,10 +339,16 @@ public final class Zone
         ActiveClaim oldest = claims.getFirst();
         if (now - oldest.sinceNanos() >= SLOW_LOOKUP_NANOS) {
           claimLimiter.onSlowLookup(oldest.domainClaims(), now);
+          handovers.reviewLookup(claims, now, outcomes);
+          if (claims.isEmpty()) {
+            claimLimiter.onLookupEnded(oldest.domainClaims(), now);
+          }
         }
       }
+      resolving.values().removeIf(List::isEmpty);
       scheduleLookupCheck();
     }
+    outcomes.report(resources.recorder());
   }
 
   /** Returns whether DANE and MTA-STS matter for mail to a domain. */
@@ -391,7 +408,13 @@ public final class Zone
       }
       case Route.Refused(SmtpReply reply) -> {
         claims.forEach(claim -> sites.onUnrouted(claim.domainClaims()));
-        outcomes.refused(claims, reply, AttemptRoute.NONE);
+        handovers.onFailure(domain, reply, nowNanos);
+        outcomes.refused(
+            NoAnswer.isReason(reply)
+                ? handovers.handOver(domain, claims, reply, nowNanos, outcomes)
+                : claims,
+            reply,
+            AttemptRoute.NONE);
       }
     }
   }
@@ -490,13 +513,14 @@ public final class Zone
         connections.deferWithoutOtherHost(site, cause, nowNanos, outcomes);
       }
     }
+    boolean zoneFull =
+        site.hasWaiting()
+            && (scheduler.full() || scheduler.untested().waiting().contains(site))
+            && scheduler.wantsMore(site, nowNanos);
+    connections.reviewSilence(site, zoneFull, nowNanos, outcomes);
     DomainClaimLimiter.DomainDemand demand =
         new DomainClaimLimiter.DomainDemand(
-            sites.hasNoConnectionShare(site),
-            !sites.usable(site, nowNanos),
-            site.hasWaiting()
-                && (scheduler.full() || scheduler.untested().waiting().contains(site))
-                && scheduler.wantsMore(site, nowNanos));
+            sites.hasNoConnectionShare(site), !sites.usable(site, nowNanos), zoneFull);
     List<ActiveClaim> surplus = new ArrayList<>(0);
     Optional<Long> next = claimLimiter.review(site, demand, nowNanos, surplus);
     outcomes.returned(surplus, DomainClaimLimiter.SURPLUS);
@@ -610,6 +634,13 @@ public final class Zone
       left = Map.copyOf(connections.transactions());
     }
     left.forEach((pooled, transaction) -> pooled.connection().execute(transaction::stop));
+  }
+
+  /** Starts a connection without mail to a host; empty if this node does not serve the zone. */
+  public Optional<CompletableFuture<ConnectionCheck.Result>> test(String host) {
+    synchronized (lock) {
+      return connections.test(host, sources.sources());
+    }
   }
 
   // Events of connections, on event loops.

@@ -1,7 +1,15 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverKey;
+import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.delivery.reach.ConnectionCheck;
+import io.mailraft.delivery.reach.NoAnswer;
+import io.mailraft.delivery.reach.TestConnection;
+import io.mailraft.delivery.route.MxResolver;
+import io.mailraft.delivery.route.Route;
+import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
@@ -22,6 +30,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -117,6 +128,7 @@ final class ZoneConnections {
   private final DomainClaimLimiter claimLimiter;
   private final SiteReviewTimer reviews;
   private final SiteFailures failures;
+  private final Handovers handovers;
   private final TransactionPlanner planner;
   private final Listener listener;
   private final Map<PooledConnection, SmtpTransaction<ActiveClaim>> transactions = new HashMap<>();
@@ -130,6 +142,7 @@ final class ZoneConnections {
       ConnectionScheduler scheduler,
       DomainClaimLimiter claimLimiter,
       SiteReviewTimer reviews,
+      Handovers handovers,
       Listener listener) {
     this.resources = resources;
     this.sites = sites;
@@ -137,7 +150,9 @@ final class ZoneConnections {
     this.claimLimiter = claimLimiter;
     this.reviews = reviews;
     this.listener = listener;
-    this.failures = new SiteFailures(zone, resources.metrics(), sites, scheduler, claimLimiter);
+    this.handovers = handovers;
+    this.failures =
+        new SiteFailures(zone, resources.metrics(), sites, scheduler, claimLimiter, handovers);
     this.planner =
         new TransactionPlanner(
             sites,
@@ -352,12 +367,63 @@ final class ZoneConnections {
     }
   }
 
+  /**
+   * Hands the claims of a silent site over to another node. Recipients leave a reused connection
+   * that answers nothing; they wait at the site again, and follow with the next review.
+   *
+   * @param zoneFull whether the site would get another connection if the zone had one
+   */
+  void reviewSilence(Site site, boolean zoneFull, long nowNanos, PendingOutcomes outcomes) {
+    Optional<Handovers.Silence> silence = handovers.review(site, zoneFull, nowNanos, outcomes);
+    if (site.silentSinceNanos.isPresent()) {
+      reviews.at(site, nowNanos + DomainClaimLimiter.REVIEW_NANOS);
+    }
+    if (silence.isEmpty() || site.connected == 0) {
+      return;
+    }
+    transactions.forEach(
+        (pooled, transaction) -> {
+          if (pooled.site() == site) {
+            pooled
+                .connection()
+                .execute(
+                    () -> {
+                      if (transaction.awaitsFirstReplyFor(silence.get().isOverdue())) {
+                        transaction.giveWay(silence.get().reason());
+                      }
+                    });
+          }
+        });
+  }
+
+  /** Starts a connection without mail to a host; empty if this node does not serve the zone. */
+  Optional<CompletableFuture<ConnectionCheck.Result>> test(String host, List<Source> sources) {
+    if (closedReason().isPresent() || sources.isEmpty()) {
+      return Optional.empty();
+    }
+    ZoneConfig zone = sites.plan().config();
+    Route.ToSite route = MxResolver.ofHost(zone, host);
+    return Optional.of(
+        TestConnection.start(
+            resources.connectionContext(),
+            new ConnectionAttempt.Target(
+                route,
+                resources.receivers(),
+                new ConnectionAttempt.ExcludedHosts(Optional.empty(), Set.of()),
+                zone.pool().ipv6(),
+                route.fixed() ? zone.security().nextHopTls() : TlsLevel.NONE,
+                false),
+            sources.get(ThreadLocalRandom.current().nextInt(sources.size())),
+            resources.loops().next()));
+  }
+
   private void open(SiteSource siteSource, ConnectionCharge charge, boolean alone) {
     Site site = siteSource.site();
     ActiveClaim first = site.first().orElseThrow();
     ConnectionProtection protection = protection(site);
     Opening opening = new Opening(siteSource, charge, protection);
     siteSource.opened = true;
+    handovers.onWaiting(site, System.nanoTime());
     ConnectionAttempt attempt =
         new ConnectionAttempt(
             resources.connectionContext(),
@@ -405,6 +471,7 @@ final class ZoneConnections {
     opening.end();
     opening.siteSource.health().onOpened(connection.localAddress());
     scheduler.connected(opening.siteSource, opening.charge, connection.encrypted());
+    handovers.onAnswer(opening.siteSource.site(), opening.charge.host, System.nanoTime());
     return new PooledConnection(
         connection, opening.siteSource, opening.charge, opening.ahead, opening.protection);
   }
@@ -422,8 +489,15 @@ final class ZoneConnections {
         .flatMap(ConnectionAttempt::localAddress)
         .ifPresent(opening.siteSource.health()::onOpened);
     scheduler.onConnectFailed(opening.siteSource, opening.charge);
+    Site site = opening.siteSource.site();
+    if (opening.attempt.flatMap(ConnectionAttempt::localAddress).isPresent()
+        && !NoAnswer.isReason(reply)) {
+      handovers.onAnswer(site, opening.charge.host, nowNanos);
+    } else if (failure != ConnectionAttempt.Failure.UNANSWERED && site.connected == 0) {
+      handovers.onFailure(site.name(), reply, nowNanos);
+    }
     failures.onConnectFailed(opening.siteSource, failure, reply, host, nowNanos, outcomes);
-    dispatch(opening.siteSource.site(), nowNanos, outcomes);
+    dispatch(site, nowNanos, outcomes);
     openMore();
   }
 
@@ -460,12 +534,15 @@ final class ZoneConnections {
       boolean exhausted,
       long nowNanos,
       PendingOutcomes outcomes) {
-    transactions.remove(pooled);
+    boolean hasAnswered = transactions.remove(pooled) != null;
     SmtpConnection connection = pooled.connection();
     if (pooled.gone || connection.over()) {
       return () -> {};
     }
     SiteSource siteSource = pooled.siteSource();
+    if (hasAnswered) {
+      handovers.onAnswer(siteSource.site(), pooled.charge().host, nowNanos);
+    }
     scheduler.untested().onAnswered(pooled.charge());
     scheduler.stalled().remove(pooled);
     if (pooled.transactions > 0) {
@@ -545,6 +622,7 @@ final class ZoneConnections {
 
   private SmtpTransaction<ActiveClaim> begin(PooledConnection pooled, List<ActiveClaim> work) {
     boolean reused = pooled.transactions++ > 0;
+    handovers.onWaiting(pooled.site(), System.nanoTime());
     pooled.site().traffic.onSent(work.size(), System.nanoTime());
     SmtpTransaction<ActiveClaim> transaction =
         new SmtpTransaction<>(
@@ -601,6 +679,7 @@ final class ZoneConnections {
     connection.enter(new IdlePhase(connection, () -> listener.keepsIdleConnection(pooled)));
     connection.deadline(pooled.site().settings().get(ReceiverKey.IDLE_TIMEOUT));
     scheduler.markIdle(pooled);
+    handovers.endWaiting(pooled.site(), System.nanoTime());
   }
 
   /** Returns whether an idle connection is kept for sends that last only for a moment. */

@@ -32,6 +32,7 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -83,7 +84,23 @@ public final class ConnectionAttempt implements HostExchange {
       SecretReader secrets,
       PendingHandshakeLimit unanswered,
       ReplyClassifier classifier,
-      ConversationTracer tracer) {}
+      ConversationTracer tracer) {
+
+    /** Returns the same resources for an attempt that also tries hosts which have failed lately. */
+    public Context withoutHistory() {
+      return new Context(
+          resolver,
+          sources,
+          new HostFailureCache(),
+          tls,
+          tlsPolicies,
+          new TlsHistory(),
+          secrets,
+          new PendingHandshakeLimit(),
+          classifier,
+          tracer);
+    }
+  }
 
   /** Receives the progress and exactly one result, on the event loop. */
   public interface Listener {
@@ -844,7 +861,11 @@ public final class ConnectionAttempt implements HostExchange {
   }
 
   private static SmtpReply refusal(InetSocketAddress remote, String name, Throwable cause) {
-    String problem = Objects.toString(cause.getMessage(), cause.getClass().getSimpleName());
+    // This node closes a channel that is still connecting only if it has waited long enough.
+    String problem =
+        cause instanceof ClosedChannelException
+            ? "connection timed out"
+            : Objects.toString(cause.getMessage(), cause.getClass().getSimpleName());
     String address = ": " + remote; // Netty appends the address, which the text has already.
     return SmtpReply.of(
         451,

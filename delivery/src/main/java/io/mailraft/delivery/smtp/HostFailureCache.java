@@ -76,6 +76,11 @@ public final class HostFailureCache {
     dead.invalidate(new Key(source.text(), host, ALL_SITES));
   }
 
+  /** Forgets all failed hosts. */
+  public void clear() {
+    dead.invalidateAll();
+  }
+
   /** Returns whether to log that this node cannot open sockets: at most once a minute. */
   synchronized boolean shouldLogNoSocket() {
     long now = System.nanoTime();

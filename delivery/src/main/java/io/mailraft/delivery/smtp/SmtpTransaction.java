@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * Transaction for one message and some of its recipients over one connection, from MAIL to the
@@ -891,6 +892,17 @@ public final class SmtpTransaction<R extends Recipient>
   /** Returns whether a reply to MAIL, RCPT or DATA is pending. */
   public boolean awaitsEnvelopeReply() {
     return state == State.ENVELOPE;
+  }
+
+  /**
+   * Returns whether the host has answered nothing on a reused connection, which may have been
+   * broken before, and whether all recipients match.
+   */
+  public boolean awaitsFirstReplyFor(Predicate<R> condition) {
+    return reused
+        && state == State.ENVELOPE
+        && repliesRead == 0
+        && recipients.stream().allMatch(condition);
   }
 
   /** Returns whether the host has yet to answer the final dot of the message. Thread-safe. */

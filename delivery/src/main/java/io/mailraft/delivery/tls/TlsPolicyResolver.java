@@ -16,6 +16,9 @@ import org.xbill.DNS.Type;
  * MTA-STS (RFC 8461). A usable TLSA record makes MTA-STS irrelevant.
  */
 public final class TlsPolicyResolver {
+  /** Begin of the reason if the lookup of TLSA records has failed. */
+  public static final String LOOKUP_FAILED = "Cannot look up the TLSA records (DANE)";
+
   private static final String OFF = "tls: none, which also switches off DANE and MTA-STS";
 
   /** Result for one host. */
@@ -71,10 +74,7 @@ public final class TlsPolicyResolver {
                   case DnsResolver.Answer.Failed(String detail) ->
                       new Result.Unusable(
                           SmtpReply.of(
-                              451,
-                              "4.7.5",
-                              "Cannot look up the TLSA records (DANE) of host %s: %s"
-                                  .formatted(host, detail)));
+                              451, "4.7.5", LOOKUP_FAILED + " of host " + host + ": " + detail));
                   default -> withoutDane(level, domain, host);
                 });
   }

@@ -88,7 +88,8 @@ public final class DeliveryBench {
                 outcomes,
                 SendPermits.NONE,
                 new RecordedDemand(),
-                RefusalListener.NONE),
+                RefusalListener.NONE,
+                zone -> List.of()),
             ContentConverter.NONE,
             new RuleClassifier(),
             new SimpleMeterRegistry())) {

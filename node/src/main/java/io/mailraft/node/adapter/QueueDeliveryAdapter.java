@@ -269,6 +269,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
           }
           case Outcome.ToZone(String zone) -> report.setNextZone(zone);
           case Outcome.ToSource(String source) -> report.setSource(source);
+          case Outcome.ToNode(int number) -> report.setNextNode(number);
           case Outcome.ToOthers() -> report.setUnfit(true);
         }
       }

@@ -34,6 +34,7 @@ import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.engine.QueueConnection;
+import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.tls.Authorities;
@@ -76,6 +77,9 @@ public final class Rig implements AutoCloseable {
   private final AtomicLong ids = new AtomicLong();
   public volatile LeaseCheck lease = epoch -> true;
 
+  /** Other nodes that serve the zone. */
+  public volatile List<OtherNodes.Peer> others = List.of();
+
   /** Completes when the outcomes reported so far are in the journal. */
   public volatile CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
 
@@ -98,7 +102,8 @@ public final class Rig implements AutoCloseable {
                 sink,
                 setup.permits,
                 demand,
-                refusals::add),
+                refusals::add,
+                zone -> others),
             setup.converter,
             classifier,
             registry);

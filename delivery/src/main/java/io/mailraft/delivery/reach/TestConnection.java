@@ -1,0 +1,91 @@
+package io.mailraft.delivery.reach;
+
+import io.mailraft.delivery.route.Source;
+import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.delivery.smtp.SmtpConnection;
+import io.mailraft.mail.smtp.SmtpReply;
+import io.netty.channel.EventLoop;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Connection without mail that shows whether this node reaches a host. */
+public final class TestConnection implements ConnectionAttempt.Listener {
+  /** Time for each address of the host. */
+  private static final long TIMEOUT_SECONDS = 5;
+
+  private final CompletableFuture<ConnectionCheck.Result> result = new CompletableFuture<>();
+  private final ConnectionAttempt attempt;
+
+  private TestConnection(
+      ConnectionAttempt.Context context,
+      ConnectionAttempt.Target target,
+      Source source,
+      EventLoop loop) {
+    // The lease does not matter, because no mail is sent.
+    this.attempt =
+        new ConnectionAttempt(
+            context.withoutHistory(), target, source, loop, false, () -> true, this);
+  }
+
+  /** Starts a test. Its result never completes exceptionally. */
+  public static CompletableFuture<ConnectionCheck.Result> start(
+      ConnectionAttempt.Context context,
+      ConnectionAttempt.Target target,
+      Source source,
+      EventLoop loop) {
+    TestConnection test = new TestConnection(context, target, source, loop);
+    test.attempt.start();
+    test.scheduleTimeout(loop);
+    return test.result;
+  }
+
+  private void scheduleTimeout(EventLoop loop) {
+    var _ =
+        loop.schedule(
+            () -> {
+              if (!result.isDone()) {
+                attempt.timeOut();
+                scheduleTimeout(loop);
+              }
+            },
+            TIMEOUT_SECONDS,
+            TimeUnit.SECONDS);
+  }
+
+  @Override
+  public boolean useHost(String host) {
+    return true;
+  }
+
+  @Override
+  public void onDelayed() {
+    // A test counts under no limit.
+  }
+
+  @Override
+  public void onConnected(SmtpConnection connection) {
+    connection.leave();
+    result.complete(ConnectionCheck.Result.CONNECTED);
+  }
+
+  @Override
+  public void onRefused(SmtpReply reply, String host) {
+    // The attempt continues or fails.
+  }
+
+  @Override
+  public void onFailed(ConnectionAttempt.Failure failure, SmtpReply reply, String host) {
+    if (attempt.localAddress().isPresent()) {
+      result.complete(ConnectionCheck.Result.CONNECTED);
+    } else if (NoAnswer.isReason(reply) && !NoAnswer.isOfDns(reply)) {
+      result.complete(ConnectionCheck.Result.FAILED);
+    } else {
+      result.complete(ConnectionCheck.Result.UNKNOWN);
+    }
+  }
+
+  @Override
+  public void onLeaseLost(SmtpReply reason) {
+    result.complete(ConnectionCheck.Result.UNKNOWN);
+  }
+}
