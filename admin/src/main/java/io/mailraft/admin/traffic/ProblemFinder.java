@@ -10,8 +10,10 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
+import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
@@ -309,21 +311,23 @@ final class ProblemFinder {
             .max(Map.Entry.comparingByValue())
             .map(refusal -> ReplyCategories.name(refusal.getKey()))
             .orElse("");
+    boolean isSilent = SmtpReply.find(view.lastRefusal()).filter(NoAnswer::isReason).isPresent();
     String mail = " --zone " + view.zone() + " --site " + view.name();
     return problem(
             WARNING,
             "site-refuses",
-            "%s refuses mail of zone %s%s: %d of the last %d deliveries failed"
+            "%s %s mail of zone %s%s: %d of the last %d deliveries failed"
                 .formatted(
                     view.name(),
+                    isSilent ? "cannot be reached for" : "refuses",
                     view.zone(),
                     last.source().isEmpty() ? "" : " from " + last.source(),
                     last.refused(),
                     last.refused() + last.delivered()),
             category + ": " + view.lastRefusal(),
-            "see the conversation with \"mailraft trace "
-                + view.name()
-                + "\"; "
+            (isSilent
+                    ? "check whether the receiver is down, or a firewall blocks this cluster; "
+                    : "see the conversation with \"mailraft trace " + view.name() + "\"; ")
                 + (last.source().isEmpty()
                     ? "keep only this mail back with \"mailraft message hold" + mail
                     : "use other addresses for this mail with \"mailraft message move"

@@ -50,9 +50,12 @@ final class SiteList {
     Map<ZoneName, SiteView> byHost = new HashMap<>();
     answers
         .sites()
-        .values()
         .forEach(
-            answer -> {
+            (node, answer) -> {
+              if (queue.health().reports().reachesNoReceivers(node)) {
+                // Its pauses say nothing about the sites.
+                return;
+              }
               for (SiteState state : answer.getSitesList()) {
                 SiteView view = view(views, state.getZone(), state.getSite());
                 view.add(state);
