@@ -23,6 +23,8 @@ import io.mailraft.admin.call.Redaction;
 import io.mailraft.api.admin.Access;
 import io.mailraft.api.admin.AccessProto;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.queue.model.QueueException;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
@@ -34,7 +36,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Interceptor of all calls to one service. Checks the option {@code access} of the method, sets the
- * author of a change to the account of the caller, and adds changes to the audit log.
+ * author of a change to the account of the caller, and adds changes to the audit log. A change
+ * begins only when the data of this node is current, and other calls are marked if it can be
+ * outdated (I14).
  */
 final class AccessInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(AccessInterceptor.class);
@@ -45,6 +49,7 @@ final class AccessInterceptor implements ServerInterceptor {
   private final Map<String, Access> access;
   private final Identification callers;
   private final AuditLog audit;
+  private final NodeData data;
 
   /** Identifies callers. */
   @FunctionalInterface
@@ -61,10 +66,12 @@ final class AccessInterceptor implements ServerInterceptor {
    * @throws IllegalArgumentException if a method of the service does not have the option {@code
    *     access}
    */
-  AccessInterceptor(ServiceDescriptor service, Identification callers, AuditLog audit) {
+  AccessInterceptor(
+      ServiceDescriptor service, Identification callers, AuditLog audit, NodeData data) {
     this.access = access(service);
     this.callers = callers;
     this.audit = audit;
+    this.data = data;
   }
 
   /** Returns the option {@code access} of each method, by its full name. */
@@ -110,7 +117,14 @@ final class AccessInterceptor implements ServerInterceptor {
       call.close(e.getStatus(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    AuditedCall<Q, R> audited = new AuditedCall<>(call, caller, needed.getAudited());
+    if (!needed.getAudited()) {
+      // Not gRPC metadata, which the JSON calls and errors would lose.
+      ServiceRequestContext context = ServiceRequestContext.current();
+      data.outdatedReason()
+          .ifPresent(
+              reason -> context.setAdditionalResponseHeader(AdminClient.OUTDATED.name(), reason));
+    }
+    AuditedCall<Q, R> audited = new AuditedCall<>(call, caller, needed);
     return Contexts.interceptCall(
         Context.current().withValue(Caller.KEY, caller),
         audited,
@@ -122,16 +136,18 @@ final class AccessInterceptor implements ServerInterceptor {
   private final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final Caller caller;
     private final boolean isAudited;
+    private final boolean needsMajority;
 
     /** The request without secrets, until it is in the audit log. */
     private Optional<Message> change = Optional.empty();
 
     private Optional<Message> response = Optional.empty();
 
-    AuditedCall(ServerCall<Q, R> call, Caller caller, boolean isAudited) {
+    AuditedCall(ServerCall<Q, R> call, Caller caller, Access needed) {
       super(call);
       this.caller = caller;
-      this.isAudited = isAudited;
+      this.isAudited = needed.getAudited();
+      this.needsMajority = needed.getAudited() && !needed.getWithoutMajority();
     }
 
     ServerCall.Listener<Q> listener(ServerCall.Listener<Q> service) {
@@ -148,7 +164,16 @@ final class AccessInterceptor implements ServerInterceptor {
         @Override
         public void onHalfClose() {
           try {
+            if (needsMajority) {
+              data.catchUp();
+            }
             super.onHalfClose();
+          } catch (QueueException e) {
+            close(
+                Status.UNAVAILABLE.withDescription(
+                    "nothing was changed, because this node reaches no majority (%s); use another node. If a majority is lost for good, see \"mailraft node recover --help\""
+                        .formatted(e.getMessage())),
+                new Metadata());
           } catch (RuntimeException e) {
             close(ErrorStatus.of(e), new Metadata());
           }

@@ -153,7 +153,8 @@ public final class AdminModule {
             new WebhookService(webhooks, queue, InstantSource.system()),
             new AccountService(
                 policy.access().accounts(), policy.access().sessions(), audit, context.config())),
-        audit);
+        audit,
+        NodeData.of(queue.freshness()));
   }
 
   private RewritingRpc rewritingTrial() {

@@ -17,10 +17,12 @@ import java.util.Optional;
 public final class AdminServices {
   private final List<BindableService> services;
   private final AuditLog audit;
+  private final NodeData data;
 
-  public AdminServices(List<BindableService> services, AuditLog audit) {
+  AdminServices(List<BindableService> services, AuditLog audit, NodeData data) {
     this.services = List.copyOf(services);
     this.audit = audit;
+    this.data = data;
   }
 
   /** Returns the services for clients that have the token of the node. */
@@ -49,7 +51,8 @@ public final class AdminServices {
         .map(
             service ->
                 ServerInterceptors.intercept(
-                    service, new AccessInterceptor(service.getServiceDescriptor(), callers, audit)))
+                    service,
+                    new AccessInterceptor(service.getServiceDescriptor(), callers, audit, data)))
         .toList();
   }
 

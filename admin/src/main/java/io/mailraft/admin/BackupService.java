@@ -24,6 +24,7 @@ import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.security.secrets.SealedEntries;
@@ -75,16 +76,16 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   @Override
   public void createBackup(CreateBackupRequest request, StreamObserver<BackupPart> observer) {
     RequestTexts.checkAuthor(request.getAuthor());
+    String outdated = catchUp(request);
     if (queue.restorer().restore().filter(restore -> !restore.getComplete()).isPresent()) {
       throw error(
           Status.FAILED_PRECONDITION, "the restore of this cluster is incomplete; repeat it first");
     }
-    queue
-        .missingData()
-        .ifPresent(
-            reason -> {
-              throw error(Status.FAILED_PRECONDITION, reason + "; use another node with --server");
-            });
+    if (queue.documents().present().version() == 0) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          "this node has not copied the data of the cluster yet; use another node with --server");
+    }
     if (!backups.tryAcquire()) {
       throw error(
           Status.RESOURCE_EXHAUSTED, "this node writes " + BACKUPS_MAX + " backups already");
@@ -98,7 +99,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         .start(
             () -> {
               try {
-                write(request.getQueue(), call, ready);
+                write(request.getQueue(), outdated, call, ready);
               } catch (CancelledException _) {
                 LOG.info("backup cancelled by its client");
               } catch (IOException | StoreException e) {
@@ -119,12 +120,43 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
             });
   }
 
+  /**
+   * Waits until this node has all confirmed changes that belong in a backup.
+   *
+   * @return why a forced backup can lack some of them; empty if it has all
+   */
+  private String catchUp(CreateBackupRequest request) {
+    try {
+      queue.freshness().catchUp();
+      if (request.getQueue()) {
+        queue.freshness().catchUpShards();
+      }
+      return "";
+    } catch (QueueException e) {
+      String reason =
+          "no majority has confirmed that the data of node %s is current (%s)"
+              .formatted(config.node().id(), e.getMessage());
+      if (request.getForce()) {
+        return reason;
+      }
+      throw Status.UNAVAILABLE
+          .withDescription(
+              reason + "; use another node with --server, or save this data with --force")
+          .withCause(e)
+          .asRuntimeException();
+    }
+  }
+
   /** The client does not want the rest of the backup. */
   private static final class CancelledException extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
-  private void write(boolean withQueue, ServerCallStreamObserver<BackupPart> call, Semaphore ready)
+  private void write(
+      boolean withQueue,
+      String outdated,
+      ServerCallStreamObserver<BackupPart> call,
+      Semaphore ready)
       throws IOException, InterruptedException {
     String id = UUID.randomUUID().toString();
     LOG.info("backup begins id={}", id);
@@ -141,7 +173,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
                   public void begin() {
                     encoder.add(
                         BackupRecord.newBuilder()
-                            .setHeader(header(id, withQueue, authenticating))
+                            .setHeader(header(id, withQueue, authenticating).setOutdated(outdated))
                             .build());
                   }
 
@@ -170,7 +202,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         end.getDeliveries());
   }
 
-  private BackupHeader header(String id, boolean withQueue, String secretsKey) {
+  private BackupHeader.Builder header(String id, boolean withQueue, String secretsKey) {
     return BackupHeader.newBuilder()
         .setId(id)
         .setCluster(config.cluster().name())
@@ -181,8 +213,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         .setQueue(withQueue)
         .setShards(queue.members().shards())
         .setSecretsKey(secretsKey)
-        .setSecretsKeyFile(key.file().toAbsolutePath().toString())
-        .build();
+        .setSecretsKeyFile(key.file().toAbsolutePath().toString());
   }
 
   /**

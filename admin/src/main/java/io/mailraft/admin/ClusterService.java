@@ -99,6 +99,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setVersion(version)
             .setReady(notReadyReason.isEmpty())
             .setReason(notReadyReason.orElse(""))
+            .setOutdated(queue.freshness().outdatedReason().orElse(""))
             .setDnssec(dnssecText());
     ClusterState cluster = queue.cluster();
     Map<String, NodeDrain> drains = new DrainProgress(queue).list();

@@ -29,6 +29,7 @@ import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.selection.DeliverySelection;
@@ -189,6 +190,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         observer,
         () -> {
           check(request.getAuthor(), request.getReason(), request.getZone(), request.getText());
+          queue.freshness().catchUpShardOf(MessageId.parse(request.getId()));
           return new ChangeMessageRpc(queue.operations()).handle(request);
         });
   }

@@ -29,6 +29,7 @@ import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.api.admin.Suspension;
 import io.mailraft.api.admin.Target;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
 import java.net.InetAddress;
@@ -95,10 +96,29 @@ class AdminServicesTest {
     }
   }
 
+  /** Data of a node that can lose its majority. */
+  private static final class Data implements NodeData {
+    volatile boolean isCutOff;
+
+    @Override
+    public void catchUp() throws QueueException {
+      if (isCutOff) {
+        throw new QueueException(QueueException.Reason.NO_MAJORITY, "timeout");
+      }
+    }
+
+    @Override
+    public Optional<String> outdatedReason() {
+      return isCutOff ? Optional.of("control has no leader") : Optional.empty();
+    }
+  }
+
+  private static final Data DATA = new Data();
+
   @BeforeAll
   static void start() {
     AdminServices services =
-        new AdminServices(List.of(new Calls(), new Documents(), new Secrets()), AUDIT::add);
+        new AdminServices(List.of(new Calls(), new Documents(), new Secrets()), AUDIT::add, DATA);
     server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -157,6 +177,19 @@ class AdminServicesTest {
             () -> AccessInterceptor.access(io.grpc.health.v1.HealthGrpc.getServiceDescriptor()))
         .hasMessageContaining("grpc.health.v1.Health/")
         .hasMessageContaining("has no option \"access\"");
+  }
+
+  @Test
+  void i14_without_a_majority_a_change_does_not_reach_its_service() {
+    DATA.isCutOff = true;
+    try {
+      // The service would answer NOT_FOUND.
+      assertThatThrownBy(() -> admin("port", "").suspend(SuspendRequest.getDefaultInstance()))
+          .hasMessageContaining("UNAVAILABLE: nothing was changed");
+      assertThat(admin("port", "").status(StatusRequest.getDefaultInstance()).getReady()).isTrue();
+    } finally {
+      DATA.isCutOff = false;
+    }
   }
 
   @Test

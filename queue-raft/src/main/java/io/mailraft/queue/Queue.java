@@ -56,7 +56,6 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.auth.NodeAdmission;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.group.GroupClock;
-import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.recovery.BackupRestorer;
 import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.queue.replica.DiskSpaceMonitor;
@@ -68,6 +67,7 @@ import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.NodeRequests;
 import io.mailraft.queue.replica.RecordCompatibility;
 import io.mailraft.queue.replica.ReplicaComparison;
+import io.mailraft.queue.replica.ReplicaFreshness;
 import io.mailraft.queue.replica.ReplicaHealth;
 import io.mailraft.queue.replica.ShardAvailability;
 import io.mailraft.queue.selection.QueueScans;
@@ -726,25 +726,13 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return entries;
   }
 
-  /**
-   * Returns why a backup of this node would lack data; empty if it would not. Without a leader, the
-   * data of this node can be the best that is left.
-   */
-  public Optional<String> missingData() {
-    Optional<String> copying = Optional.of("this node has not copied the data of the cluster yet");
-    if (documents.present().version() == 0) {
-      return copying;
-    }
-    if (replicas.groups().getFirst().leader().isEmpty()) {
-      return Optional.empty();
-    }
-    return replicas
-        .members()
-        .list()
-        .member(settings.node().id())
-        .filter(member -> member.state() == Member.State.JOINING)
-        .flatMap(member -> copying)
-        .or(health()::laggingReplica);
+  /** Returns the checks whether the data of this node is current. */
+  public ReplicaFreshness freshness() {
+    return new ReplicaFreshness(replicas, entries, this::groups, this::isLeased);
+  }
+
+  private boolean isLeased() {
+    return lease.held().filter(held -> lease.alive(held.epoch())).isPresent();
   }
 
   /** Returns a writer of the replicated state. */

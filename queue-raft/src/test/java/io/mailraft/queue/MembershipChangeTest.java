@@ -181,9 +181,9 @@ final class MembershipChangeTest {
   }
 
   @Test
-  void node_without_the_data_of_the_cluster_writes_no_backup() throws Exception {
+  void i14_node_without_the_data_of_the_cluster_marks_its_reads() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
-      assertThat(cluster.open("n1").missingData()).isPresent();
+      assertThat(cluster.open("n1").freshness().outdatedReason()).contains("control has no leader");
     }
   }
 

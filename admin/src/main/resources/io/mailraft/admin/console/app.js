@@ -108,6 +108,7 @@ function Console({ user }) {
       <${Header} entry=${entry} user=${user} cluster=${cluster.cluster} />
       <main ref=${main} id="main" tabindex="-1">
         <${Problem} error=${status.error} />
+        ${cluster.outdated && html`<div class="notice warn" role="status">The data of this node can be outdated: ${clean(cluster.outdated)}. Open the console of another node.</div>`}
         <${ErrorBoundary} key=${address}><${Page} route=${route} name=${route.path[1]} /><//>
       </main>
     <//>

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.okhttp.OkHttpChannelBuilder;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.mailraft.api.client.AdminRefusedException.Reason;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -15,14 +16,20 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A connection to the admin API of one node. */
 public final class AdminClient implements AutoCloseable {
   /** Header with the name of the user in UTF-8, for the audit log. */
   public static final Metadata.Key<byte[]> USER =
       Metadata.Key.of("mailraft-user-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+  /** Header of the response to a read, also in HTTP, with the reason why it can be outdated. */
+  public static final Metadata.Key<String> OUTDATED =
+      Metadata.Key.of("mailraft-outdated", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final int REPLY_BYTES_MAX = 16 << 20;
 
@@ -36,9 +43,15 @@ public final class AdminClient implements AutoCloseable {
 
   private final TokenCredentials token;
 
-  private AdminClient(String address, ManagedChannel channel, TokenCredentials token) {
+  /** Headers and trailers of the last response. An error without a message has only trailers. */
+  private final AtomicReference<@Nullable Metadata> headers = new AtomicReference<>();
+
+  private final AtomicReference<@Nullable Metadata> trailers = new AtomicReference<>();
+
+  private AdminClient(String address, OkHttpChannelBuilder channel, TokenCredentials token) {
     this.address = address;
-    this.channel = channel;
+    this.channel =
+        channel.intercept(MetadataUtils.newCaptureMetadataInterceptor(headers, trailers)).build();
     this.token = token;
   }
 
@@ -68,8 +81,7 @@ public final class AdminClient implements AutoCloseable {
             .usePlaintext()
             .disableRetry()
             .maxInboundMessageSize(REPLY_BYTES_MAX)
-            .maxInboundMetadataSize(DESCRIPTION_BYTES_MAX)
-            .build(),
+            .maxInboundMetadataSize(DESCRIPTION_BYTES_MAX),
         token);
   }
 
@@ -137,6 +149,13 @@ public final class AdminClient implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /** Returns why the response to the last call can be outdated; empty if it was not marked. */
+  public Optional<String> outdatedReason() {
+    return Optional.ofNullable(headers.get())
+        .or(() -> Optional.ofNullable(trailers.get()))
+        .map(metadata -> metadata.get(OUTDATED));
   }
 
   private CallOptions options(Duration timeout) {

@@ -7,6 +7,7 @@ import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
 import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Parameters;
       "With a passphrase, the whole file is encrypted. Without one, only the secrets are. A restore also needs the"
           + " key for secrets, which is in a file of each node. The command prints the name of this file.",
       "Exit status: 0; 1 if the file cannot be written; 2 if the command line is wrong; 3 if the"
-          + " node cannot be reached."
+          + " node cannot be reached, or reaches no majority."
     })
 public final class BackupCommand extends AdminCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME =
@@ -54,6 +55,12 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
 
   @Option(names = "--queue", description = "Includes queued messages with their content.")
   private boolean queue;
+
+  @Option(
+      names = "--force",
+      description =
+          "Writes the backup even if the node reaches no majority. It can then lack confirmed changes.")
+  private boolean force;
 
   @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
 
@@ -89,7 +96,11 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     try {
       try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
         CreateBackupRequest request =
-            CreateBackupRequest.newBuilder().setAuthor(CurrentUser.name()).setQueue(queue).build();
+            CreateBackupRequest.newBuilder()
+                .setAuthor(CurrentUser.name())
+                .setQueue(queue)
+                .setForce(force)
+                .build();
         OutputStream out = Channels.newOutputStream(channel);
         if (cipher.isPresent()) {
           try (OutputStream encrypting = cipher.get().encrypt(out)) {
@@ -115,6 +126,15 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     }
   }
 
+  /** Prints a warning if a backup was forced on a node without a majority. */
+  static void warnIfOutdated(BackupHeader header, PrintWriter err) {
+    if (!header.getOutdated().isEmpty()) {
+      err.println(
+          "mailraft: warning: the backup was forced, and can lack confirmed changes: "
+              + ConsoleText.printable(header.getOutdated()));
+    }
+  }
+
   private void print(Path file, BackupFile backup) throws IOException {
     BackupHeader header = backup.header();
     BackupEnd end = backup.end();
@@ -132,6 +152,7 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     out.println(
         "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
             .formatted(header.getSecretsKeyFile(), header.getNode()));
+    warnIfOutdated(header, err());
     if (!backup.isEncrypted()) {
       err()
           .println(

@@ -104,11 +104,23 @@ final class ServerOptions {
     return client;
   }
 
-  /** Closes the client, if it was used. */
+  /**
+   * Closes the client, if it was used. Warns if the last response can be outdated. Earlier ones do
+   * not count, because commands that wait for a drain also see the change of a leader.
+   */
   void close() {
     if (client != null) {
+      client.outdatedReason().ifPresent(this::warnOutdated);
       client.close();
     }
+  }
+
+  private void warnOutdated(String reason) {
+    command
+        .getErr()
+        .println(
+            "mailraft: warning: the data of this node can be outdated: "
+                + ConsoleText.printable(reason));
   }
 
   private AdminClient open() {

@@ -40,7 +40,7 @@ public final class HttpCalls implements AutoCloseable {
   }
 
   /** HTTP response. */
-  public record Answer(int status, String type, String retryAfter, String body) {
+  public record Answer(int status, String type, String retryAfter, String outdated, String body) {
     JsonElement json() {
       return JsonParser.parseString(body);
     }
@@ -92,6 +92,7 @@ public final class HttpCalls implements AutoCloseable {
         response.statusCode(),
         response.headers().firstValue("Content-Type").orElse(""),
         response.headers().firstValue("Retry-After").orElse(""),
+        response.headers().firstValue("Mailraft-Outdated").orElse(""),
         response.body());
   }
 

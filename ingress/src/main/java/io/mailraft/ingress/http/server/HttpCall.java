@@ -12,6 +12,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.util.SafeCloseable;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.api.client.AdminClient;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
@@ -80,6 +81,11 @@ public final class HttpCall {
     try (SafeCloseable _ = context.push()) {
       return task.get();
     }
+  }
+
+  /** Adds a header to the response, also to an error, with the reason why it can be outdated. */
+  public void markOutdated(String reason) {
+    context.setAdditionalResponseHeader(AdminClient.OUTDATED.name(), reason);
   }
 
   /** Returns a path parameter, decoded. */

@@ -9,9 +9,11 @@ import io.mailraft.mail.InputException;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
+import io.mailraft.queue.replica.ReplicaFreshness;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.security.account.Account;
 import java.util.Locale;
@@ -71,6 +73,10 @@ public final class QueueAccess {
               + word
               + " to http.anonymous");
     }
+  }
+
+  ReplicaFreshness freshness() {
+    return queue.freshness();
   }
 
   /** Returns the counters of all zones that have open deliveries. Every client may read them. */
@@ -143,12 +149,16 @@ public final class QueueAccess {
   }
 
   /**
-   * Returns a view of the queue with the messages that the client may change.
+   * Returns a view of the queue with the messages that the client may change. Waits until this node
+   * has the current state of one of them.
    *
    * @param id message that the client wants to change
    * @throws ApiException if the client may read that message, but not change it
+   * @throws QueueException if the shard of that message has no majority
    */
-  public QueueBrowser operable(HttpCall exchange, MessageId id) throws ApiException {
+  public QueueBrowser operable(HttpCall exchange, MessageId id)
+      throws ApiException, QueueException {
+    freshness().catchUpShardOf(id);
     Optional<Account> account = exchange.account();
     if (account.isPresent()
         && has(account.get(), AccessRight.READ)
@@ -170,7 +180,7 @@ public final class QueueAccess {
    *
    * @throws ApiException if the client may read that message, but not change it
    */
-  public boolean canChange(HttpCall exchange, MessageId id) throws ApiException {
+  public boolean canChange(HttpCall exchange, MessageId id) throws ApiException, QueueException {
     var _ = operable(exchange, id);
     return queue.history(filter(exchange, AccessRight.OPERATE)).message(id).isPresent();
   }
@@ -181,7 +191,8 @@ public final class QueueAccess {
    * @param id message that the client wants to change, if its id is valid
    * @throws ApiException if the client may read that message, but not change it
    */
-  public MessageHistory changeable(HttpCall exchange, Optional<MessageId> id) throws ApiException {
+  public MessageHistory changeable(HttpCall exchange, Optional<MessageId> id)
+      throws ApiException, QueueException {
     if (id.isPresent()) {
       var _ = operable(exchange, id.get());
     }

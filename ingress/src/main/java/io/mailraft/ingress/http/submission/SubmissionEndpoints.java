@@ -30,7 +30,8 @@ public record SubmissionEndpoints(
 
   /**
    * Returns a service that runs a call. Until the node has joined its cluster and loaded its zones,
-   * the service responds with 503.
+   * the service responds with 503. A change begins only when the data of this node is current, and
+   * the response to a read is marked if the data can be outdated (I14).
    *
    * @param right right that a client needs for the call
    */
@@ -45,6 +46,11 @@ public record SubmissionEndpoints(
                 Optional.of(START_WAIT));
           }
           access.check(exchange, right);
+          if (right == AccessRight.OPERATE) {
+            access.freshness().catchUp();
+          } else if (right == AccessRight.READ) {
+            access.freshness().outdatedReason().ifPresent(exchange::markOutdated);
+          }
           call.serve(exchange);
         },
         errors);

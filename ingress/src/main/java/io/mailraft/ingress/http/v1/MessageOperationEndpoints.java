@@ -134,7 +134,7 @@ public final class MessageOperationEndpoints {
     return ApiClient.of(exchange, context.trusted()).describe();
   }
 
-  private MessageId find(HttpCall exchange) throws ApiException {
+  private MessageId find(HttpCall exchange) throws ApiException, QueueException {
     String text = exchange.path("id");
     Optional<MessageId> id = parse(text);
     if (id.isEmpty() || !access.canChange(exchange, id.get())) {

@@ -7,6 +7,7 @@ import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OpenMessage;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.QueueBrowser;
 
 /** Lookup of the message of a request path. */
@@ -27,7 +28,8 @@ final class MessageLookup {
    *
    * @throws ApiException if there is no such message, or the client may not change it
    */
-  static OpenMessage findForOperation(HttpCall exchange, QueueAccess access) throws ApiException {
+  static OpenMessage findForOperation(HttpCall exchange, QueueAccess access)
+      throws ApiException, QueueException {
     return find(exchange, access.operable(exchange, id(exchange)));
   }
 

@@ -1,0 +1,29 @@
+package io.mailraft.admin;
+
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.ReplicaFreshness;
+import java.util.Optional;
+
+/** The copy of the cluster's data from which this node answers calls. */
+interface NodeData {
+  /** See {@link ReplicaFreshness#catchUp}. */
+  void catchUp() throws QueueException;
+
+  /** See {@link ReplicaFreshness#outdatedReason}. */
+  Optional<String> outdatedReason();
+
+  /** Returns the data in the replicas of this node. */
+  static NodeData of(ReplicaFreshness freshness) {
+    return new NodeData() {
+      @Override
+      public void catchUp() throws QueueException {
+        freshness.catchUp();
+      }
+
+      @Override
+      public Optional<String> outdatedReason() {
+        return freshness.outdatedReason();
+      }
+    };
+  }
+}
