@@ -45,6 +45,12 @@ public record ZoneAssignment(
     this(config, connections, sources, List.of(), receivers, shares, blocklistPause);
   }
 
+  /** Returns the same assignment with other sources of this node. */
+  public ZoneAssignment withSources(List<PoolSource> others) {
+    return new ZoneAssignment(
+        config, connections, others, elsewhere, receivers, shares, blocklistPause);
+  }
+
   /** Returns this node's share of a connection limit; empty if the document has no such limit. */
   public OptionalInt share(String counter) {
     return receivers

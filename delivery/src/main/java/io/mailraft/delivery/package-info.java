@@ -16,6 +16,7 @@
  * <ul>
  *   <li>{@code route}: where a message goes, and from which address.
  *   <li>{@code dns}: lookups, and whether DNSSEC has authenticated them.
+ *   <li>{@code proxy}: connections through a proxy that owns the source address.
  *   <li>{@code tls}: which TLS a host needs, and checks of certificates.
  *   <li>{@code content}: the last changes of a message: conversions by {@code mail.mime},
  *       signatures by {@code dkim}.

@@ -16,6 +16,7 @@ import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.reach.ConnectionCheck;
 import io.mailraft.delivery.reach.Reachability;
+import io.mailraft.delivery.proxy.ProxyClients;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -93,6 +94,7 @@ public final class DeliveryEngine implements AutoCloseable {
   private final OutcomeSink outcomes;
   private final DnsResolver dns;
   private final StsPolicies stsPolicies;
+  private final ProxyClients proxies;
   private final ConversationTracer tracer = new ConversationTracer(InstantSource.system());
   private final Object lock = new Object();
 
@@ -148,6 +150,7 @@ public final class DeliveryEngine implements AutoCloseable {
             InstantSource.system(),
             background);
     this.sources = new DefaultSources(settings.localAddresses());
+    this.proxies = new ProxyClients(dns, settings.tls().secrets(), loops, this::onProxyChange);
     DomainCertificates domainCertificates = new DomainCertificates();
     DeliveryMetrics metrics = new DeliveryMetrics(registry);
     this.resources =
@@ -161,6 +164,7 @@ public final class DeliveryEngine implements AutoCloseable {
                 new TlsPolicyResolver(dns),
                 new TlsHistory(),
                 settings.tls().secrets(),
+                proxies,
                 new PendingHandshakeLimit(),
                 classifier,
                 tracer),
@@ -199,6 +203,8 @@ public final class DeliveryEngine implements AutoCloseable {
       if (stopping) {
         return;
       }
+      proxies.follow(
+          assignments.values().stream().flatMap(zone -> zone.sources().stream()).toList());
       Map<String, Zone> next = new HashMap<>();
       for (Map.Entry<String, ZoneAssignment> entry : assignments.entrySet()) {
         String name = entry.getKey();
@@ -227,6 +233,24 @@ public final class DeliveryEngine implements AutoCloseable {
     for (Zone zone : leaving) {
       var _ = zone.stop();
     }
+  }
+
+  /** Lets the zones leave out the sources of failed proxies, and use those of the others. */
+  private void onProxyChange() {
+    synchronized (lock) {
+      if (!stopping) {
+        for (Zone zone : zones.values()) {
+          if (zone.assignment().sources().stream().anyMatch(source -> source.proxy().isPresent())) {
+            zone.update(zone.assignment());
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns which proxies of sources have failed, and why; empty if none has. Does not block. */
+  public Optional<String> proxyFault() {
+    return proxies.fault();
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.route;
 
 import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.SourceProxy;
 import io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -18,6 +19,7 @@ public final class Source {
   private final String text;
   private final boolean inPool;
   private final Optional<InetAddress> publicAddress;
+  private final Optional<SourceProxy> proxy;
   private volatile String helo;
   private int weight;
 
@@ -32,12 +34,14 @@ public final class Source {
       String text,
       boolean inPool,
       Optional<InetAddress> publicAddress,
+      Optional<SourceProxy> proxy,
       String helo,
       int weight) {
     this.address = address;
     this.text = text;
     this.inPool = inPool;
     this.publicAddress = publicAddress;
+    this.proxy = proxy;
     this.helo = helo;
     this.weight = weight;
   }
@@ -48,7 +52,7 @@ public final class Source {
    * @param text text that represents them if connections are counted by source
    */
   static Source own(String text, String helo) {
-    return new Source(Optional.empty(), text, false, Optional.empty(), helo, 1);
+    return new Source(Optional.empty(), text, false, Optional.empty(), Optional.empty(), helo, 1);
   }
 
   /** Creates a source of a pool. */
@@ -58,6 +62,7 @@ public final class Source {
         source.id(),
         true,
         source.publicAddress(),
+        source.proxy(),
         source.name().orElse(nodeHelo),
         source.weight());
   }
@@ -69,7 +74,14 @@ public final class Source {
     retired = false;
   }
 
-  /** Returns the address to bind; empty if {@link DefaultSources} chooses. */
+  /** Returns the proxy that owns the address; empty if this node owns it. */
+  public Optional<SourceProxy> proxy() {
+    return proxy;
+  }
+
+  /**
+   * Returns the address that this node or the proxy binds; empty if {@link DefaultSources} chooses.
+   */
   public Optional<InetAddress> address() {
     return address;
   }

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.route;
 
 import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.SourceProxy;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.ZoneAssignment;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +46,7 @@ public final class SourcePool {
    */
   public void follow(ZoneAssignment plan) {
     ZonePool pool = plan.config().pool();
-    Map<String, Source> known = new LinkedHashMap<>();
+    Map<Key, Source> known = new LinkedHashMap<>();
     sources.forEach(source -> known.put(key(source), source));
     DefaultSources.Addresses own = defaults.addresses();
     if (!own.equals(ownAddresses)) {
@@ -93,8 +94,11 @@ public final class SourcePool {
     return wanted;
   }
 
-  private static String key(Source source) {
-    return source.inPool() ? source.text() : "";
+  /** Identity of a source. Its connections close if the proxy changes. */
+  private record Key(String text, Optional<SourceProxy> proxy) {}
+
+  private static Key key(Source source) {
+    return new Key(source.inPool() ? source.text() : "", source.proxy());
   }
 
   public List<Source> sources() {

@@ -30,6 +30,9 @@ final class SiteFailures {
   /** Time without connections to a site after this node could open no socket. */
   private static final long NO_SOCKET_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** Time without connections to a site after a working proxy has failed to take one. */
+  private static final long PROXY_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   /** Longest time for which a claim waits for a socket. */
   private static final long NO_SOCKET_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -80,6 +83,7 @@ final class SiteFailures {
           site.hold = Optional.of(new Site.Hold(nowNanos + NO_HOST_NANOS, false, reply));
       case UNREACHABLE -> onUnreachable(siteSource, reply, host, nowNanos);
       case UNBOUND -> siteSource.health().dead(reply, host, nowNanos);
+      case PROXY -> onProxyFailed(siteSource, reply, nowNanos);
       case UNSUITED -> siteSource.health().blockAddressFamily(reply, host, nowNanos);
       case BLOCKLISTED -> blocklist(siteSource, reply, host, nowNanos);
       case NO_SOCKET -> onNoSocket(site, reply, nowNanos, outcomes);
@@ -94,7 +98,7 @@ final class SiteFailures {
         failure != ConnectionAttempt.Failure.NOWHERE && sites.usable(site, nowNanos);
     boolean triesOn =
         switch (failure) {
-          case NO_SOCKET, TLS_FAILED, UNANSWERED, GAVE_WAY -> true;
+          case NO_SOCKET, PROXY, TLS_FAILED, UNANSWERED, GAVE_WAY -> true;
           case REFUSES_ALL_MAIL -> false;
           case UNREACHABLE -> otherSource && site.misses < SOURCES_TRIED_MAX;
           default -> otherSource;
@@ -136,6 +140,17 @@ final class SiteFailures {
     } else {
       var _ = siteSource.window().failed(siteSource.connections(), nowNanos);
       scheduler.hold(siteSource, nowNanos);
+    }
+  }
+
+  /**
+   * The zone has retired the source if the proxy has also failed its check. Otherwise the source is
+   * tried again.
+   */
+  private static void onProxyFailed(SiteSource siteSource, SmtpReply reply, long nowNanos) {
+    if (!siteSource.source().retired) {
+      siteSource.site().hold =
+          Optional.of(new Site.Hold(nowNanos + PROXY_RETRY_NANOS, true, reply));
     }
   }
 

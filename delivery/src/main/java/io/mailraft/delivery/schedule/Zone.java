@@ -7,6 +7,7 @@ import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.PoolSource;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SuspensionCheck;
 import io.mailraft.delivery.ZoneAssignment;
@@ -145,6 +146,7 @@ public final class Zone
         new ZoneConnections(
             name, resources, sites, scheduler, claimLimiter, reviews, handovers, this);
     synchronized (lock) {
+      followSources();
       claimLimiter.wants(claimsWanted());
     }
     if (inherited > 0) {
@@ -222,9 +224,31 @@ public final class Zone
    * Returns the number of claims that keeps all connections busy while more claims are on their
    * way.
    */
+  @GuardedBy("lock")
   private int claimsWanted() {
-    int connectionsMax = assignment.connections();
-    return connectionsMax == 0 ? 0 : Math.max(CLAIMS_MIN, connectionsMax * CLAIMS_PER_CONNECTION);
+    return connections.closedReason().isPresent()
+        ? 0
+        : Math.max(CLAIMS_MIN, assignment.connections() * CLAIMS_PER_CONNECTION);
+  }
+
+  /**
+   * Uses the assigned sources, except those whose proxy has failed. If none is left, the zone takes
+   * no claims, so that they go to other nodes or wait in the queue.
+   */
+  @GuardedBy("lock")
+  private void followSources() {
+    List<PoolSource> working = new ArrayList<>();
+    List<SmtpReply> failures = new ArrayList<>();
+    for (PoolSource source : assignment.sources()) {
+      resources
+          .connectionContext()
+          .proxies()
+          .failure(source)
+          .ifPresentOrElse(failure -> failures.add(failure.reply()), () -> working.add(source));
+    }
+    sources.follow(assignment.withSources(working));
+    connections.proxyFailure(
+        sources.sources().isEmpty() ? failures.stream().findFirst() : Optional.empty());
   }
 
   /**
@@ -550,13 +574,13 @@ public final class Zone
               || fresh.config().port() != assignment.config().port()
               || !fresh.config().security().equals(assignment.config().security());
       assignment = fresh;
-      sources.follow(fresh);
+      followSources();
       scheduler.connectionsMax(fresh.connections() - inherited);
       SiteRegistry.Changes changes = sites.follow(fresh);
       long now = System.nanoTime();
       changes.replaced().forEach(site -> claimLimiter.free(site, now));
       claimLimiter.wants(claimsWanted());
-      if (moved || fresh.connections() == 0) {
+      if (moved || connections.closedReason().isPresent()) {
         SmtpReply reason = moved ? CHANGED : connections.closedReason().orElse(CHANGED);
         changes.moving().forEach(moving -> outcomes.returned(List.of(moving.claim()), reason));
         outcomes.returned(drainAll(), reason);

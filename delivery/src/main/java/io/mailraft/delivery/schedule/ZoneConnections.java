@@ -132,6 +132,7 @@ final class ZoneConnections {
   private final TransactionPlanner planner;
   private final Listener listener;
   private final Map<PooledConnection, SmtpTransaction<ActiveClaim>> transactions = new HashMap<>();
+  private Optional<SmtpReply> proxyFailure = Optional.empty();
   private boolean reliefScheduled;
   private volatile boolean stopping;
 
@@ -181,7 +182,12 @@ final class ZoneConnections {
     if (stopping) {
       return Optional.of(STOPPING);
     }
-    return sites.plan().connections() == 0 ? Optional.of(UNSERVED) : Optional.empty();
+    return sites.plan().connections() == 0 ? Optional.of(UNSERVED) : proxyFailure;
+  }
+
+  /** Sets why the zone has no source left on this node; empty if it has one. */
+  void proxyFailure(Optional<SmtpReply> reason) {
+    proxyFailure = reason;
   }
 
   /** Returns why a claim cannot wait at a site again; empty if it can. */
@@ -491,6 +497,7 @@ final class ZoneConnections {
     scheduler.onConnectFailed(opening.siteSource, opening.charge);
     Site site = opening.siteSource.site();
     if (opening.attempt.flatMap(ConnectionAttempt::localAddress).isPresent()
+        && failure != ConnectionAttempt.Failure.PROXY
         && !NoAnswer.isReason(reply)) {
       handovers.onAnswer(site, opening.charge.host, nowNanos);
     } else if (failure != ConnectionAttempt.Failure.UNANSWERED && site.connected == 0) {

@@ -6,6 +6,10 @@ import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.SecretReader;
+import io.mailraft.delivery.proxy.ForbiddenHostException;
+import io.mailraft.delivery.proxy.ProxyClient;
+import io.mailraft.delivery.proxy.ProxyClients;
+import io.mailraft.delivery.proxy.ProxyException;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -31,7 +35,6 @@ import io.netty.handler.codec.smtp.SmtpRequestEncoder;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -82,6 +85,7 @@ public final class ConnectionAttempt implements HostExchange {
       TlsPolicyResolver tlsPolicies,
       TlsHistory tlsHistory,
       SecretReader secrets,
+      ProxyClients proxies,
       PendingHandshakeLimit unanswered,
       ReplyClassifier classifier,
       ConversationTracer tracer) {
@@ -96,6 +100,7 @@ public final class ConnectionAttempt implements HostExchange {
           tlsPolicies,
           new TlsHistory(),
           secrets,
+          proxies,
           new PendingHandshakeLimit(),
           classifier,
           tracer);
@@ -150,6 +155,8 @@ public final class ConnectionAttempt implements HostExchange {
     UNSUITED,
     /** The source address cannot be bound on this machine. */
     UNBOUND,
+    /** The proxy of the source has failed. */
+    PROXY,
     /** A host says that the source is blocklisted. */
     BLOCKLISTED,
     /** This node cannot open a socket. */
@@ -194,6 +201,7 @@ public final class ConnectionAttempt implements HostExchange {
   private final Route.ToSite site;
   private final ReceiverSettings settings;
   private final Source source;
+  private final Optional<ProxyClient> proxy;
   private final ZonePool.Ipv6 ipv6;
   private final EventLoop loop;
   private final boolean remember;
@@ -266,6 +274,7 @@ public final class ConnectionAttempt implements HostExchange {
     this.siteName = site.siteName();
     this.settings = target.settings();
     this.source = source;
+    this.proxy = source.proxy().map(context.proxies()::of);
     this.ipv6 = target.ipv6();
     this.progress = new Progress(site.hosts().getFirst().name(), false, System.nanoTime());
     this.loop = loop;
@@ -299,7 +308,8 @@ public final class ConnectionAttempt implements HostExchange {
     if (over) {
       return;
     }
-    if (!delayed && channel.filter(Channel::isActive).isEmpty()) {
+    // A connection to a proxy is active before the host has been reached.
+    if (!delayed && (!progress.greeting() || channel.filter(Channel::isActive).isEmpty())) {
       delayed = true;
       listener.onDelayed();
     }
@@ -688,15 +698,8 @@ public final class ConnectionAttempt implements HostExchange {
                     channel.pipeline().addLast(new ReplyTurns(), decoder, new SmtpRequestEncoder());
                   }
                 });
-    SocketAddress local =
-        source
-            .address()
-            .or(() -> context.sources().pick(remote.getAddress()))
-            .map(address -> new InetSocketAddress(address, 0))
-            .orElse(null);
     long begunNanos = System.nanoTime();
-    ChannelFuture connecting =
-        local == null ? bootstrap.connect(remote) : bootstrap.connect(remote, local);
+    ChannelFuture connecting = open(bootstrap, remote);
     String name = hostName;
     channel = Optional.of(connecting.channel());
     connecting.addListener(
@@ -716,10 +719,33 @@ public final class ConnectionAttempt implements HostExchange {
         });
   }
 
+  private ChannelFuture open(Bootstrap bootstrap, InetSocketAddress remote) {
+    if (proxy.isPresent()) {
+      return proxy
+          .get()
+          .connect(
+              bootstrap,
+              source.address().orElseThrow(),
+              remote,
+              settings.get(ReceiverKey.CONNECT_TIMEOUT));
+    }
+    return source
+        .address()
+        .or(() -> context.sources().pick(remote.getAddress()))
+        .map(local -> bootstrap.connect(remote, new InetSocketAddress(local, 0)))
+        .orElseGet(() -> bootstrap.connect(remote));
+  }
+
   private void onTcpConnectFailed(InetSocketAddress remote, String name, Throwable cause) {
     context.tracer().onConnectFailed(name, remote, refusal(remote, name, cause).text());
     if (cause instanceof ChannelException) {
       onNoSocket(cause);
+    } else if (cause instanceof ProxyException failure) {
+      connectFailed(Failure.PROXY, new Reason(failure.reply(), ""));
+    } else if (cause instanceof ForbiddenHostException) {
+      // Without the host, so that the outcome does not count as its refusal.
+      recordReason(refusal(remote, name, cause), false, "");
+      nextAddress();
     } else if (!source.own() && isBind(cause)) {
       onBindFailed(remote, name, cause);
     } else {
@@ -771,7 +797,7 @@ public final class ConnectionAttempt implements HostExchange {
             channel,
             decoder,
             source,
-            new SmtpConnection.Peer(remote, name, settings, policy),
+            new SmtpConnection.Peer(remote, name, settings, policy, proxy),
             new AttemptTimer(System::nanoTime, begunNanos),
             context.classifier(),
             context.tracer());
@@ -820,6 +846,11 @@ public final class ConnectionAttempt implements HostExchange {
           }
 
           @Override
+          public void proxyFailed(SmtpReply reply) {
+            onceClosed(channel, () -> connectFailed(Failure.PROXY, new Reason(reply, "")));
+          }
+
+          @Override
           public void loginFailed(SmtpReply reply) {
             // The host is not marked as failed, because another zone may have another login.
             policyFailed = true;
@@ -852,7 +883,7 @@ public final class ConnectionAttempt implements HostExchange {
             handshakeListener)
         .start();
     channel.pipeline().addLast(connection);
-    connection.joinTraces("connected");
+    connection.joinTraces("connected" + connection.throughProxy());
   }
 
   /** Runs a task when the socket is closed. Until then the connection counts towards the limits. */

@@ -27,6 +27,9 @@ interface ConnectionPhase {
    */
   void onLost(SmtpReply reason, boolean silent);
 
+  /** Called when the proxy of a silent or closed connection has failed. */
+  void onProxyFailed(SmtpReply reason);
+
   /** Returns whether a timeout closes the connection with QUIT instead of an error. */
   default boolean leavesOnTimeout() {
     return false;

@@ -32,6 +32,11 @@ public record IdlePhase(SmtpConnection connection, BooleanSupplier staysOpen)
   }
 
   @Override
+  public void onProxyFailed(SmtpReply reason) {
+    connection.lose(reason, false);
+  }
+
+  @Override
   public void onLost(SmtpReply reason, boolean silent) {
     // No transaction is affected.
   }

@@ -2,6 +2,8 @@ package io.mailraft.delivery.smtp;
 
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.delivery.proxy.ProxyClient;
+import io.mailraft.delivery.proxy.ProxyException;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.HostAddressResolver;
@@ -22,6 +24,7 @@ import io.netty.handler.codec.smtp.SmtpRequest;
 import io.netty.handler.codec.smtp.SmtpRequests;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -56,6 +59,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private final AttemptTimer attemptTimer;
   private final ReceiverSettings settings;
   private final TlsPolicy tlsPolicy;
+  private final Optional<ProxyClient> proxy;
   private final ReplyClassifier classifier;
   private final ConversationTracer tracer;
   private ConnectionPhase phase;
@@ -63,6 +67,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private boolean encrypted;
   private Optional<SmtpReply> tlsFailure = Optional.empty();
   private boolean over;
+  private boolean checksProxy;
   private int messages;
   private long replies;
   private boolean alternative;
@@ -72,9 +77,16 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private long timerNanos;
   private io.netty.util.concurrent.@Nullable Future<?> timer;
 
-  /** Host at the other end, with the settings and the TLS policy that apply to it. */
+  /**
+   * Host at the other end, with the settings and the TLS policy that apply to it, and the proxy
+   * before it.
+   */
   record Peer(
-      InetSocketAddress address, String name, ReceiverSettings settings, TlsPolicy tlsPolicy) {}
+      InetSocketAddress address,
+      String name,
+      ReceiverSettings settings,
+      TlsPolicy tlsPolicy,
+      Optional<ProxyClient> proxy) {}
 
   SmtpConnection(
       Channel channel,
@@ -92,10 +104,14 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     this.remote = peer.address();
     this.hostName = peer.name();
     this.settings = peer.settings();
-    InetSocketAddress local = (InetSocketAddress) channel.localAddress();
-    this.localAddress = local.getAddress().getHostAddress();
+    this.proxy = peer.proxy();
+    InetAddress local =
+        proxy.isPresent()
+            ? origin.address().orElseThrow()
+            : ((InetSocketAddress) channel.localAddress()).getAddress();
+    this.localAddress = local.getHostAddress();
     this.source = origin.recordedAs(localAddress);
-    this.sourceNames = origin.names(local.getAddress());
+    this.sourceNames = origin.names(local);
     this.host = hostName + " [" + HostAddressResolver.text(remote.getAddress()) + "]";
     this.attemptTimer = attemptTimer;
     attemptTimer.onPolicy(tlsPolicy.reason());
@@ -132,7 +148,12 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     return hostName;
   }
 
-  /** Returns the local address. */
+  /** Returns words that name the proxy in a sentence about the connection; empty without one. */
+  String throughProxy() {
+    return proxy.map(client -> " through " + client).orElse("");
+  }
+
+  /** Returns the local address, or that from which the proxy has connected. */
   public String localAddress() {
     return localAddress;
   }
@@ -374,13 +395,44 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     if (over) {
       close();
     } else {
-      lose(
-          SmtpReply.of(
-              451,
-              "4.4.2",
-              "Host " + host + " closed the connection (awaiting " + phase.awaits() + ")"),
-          false);
+      unlessProxyHasFailed(() -> lose(SmtpReply.of(451, "4.4.2", closedText()), false));
     }
+  }
+
+  private String closedText() {
+    // HAProxy also closes the connection if it cannot connect to the host.
+    return proxy.isPresent()
+        ? lostText()
+        : "Host " + host + " closed the connection (awaiting " + phase.awaits() + ")";
+  }
+
+  private String lostText() {
+    return "Connection to " + host + throughProxy() + " lost (awaiting " + phase.awaits() + ")";
+  }
+
+  /**
+   * Handles the end of the socket. With a proxy, a check first shows whether the proxy is the
+   * cause.
+   *
+   * @param blameHost ends the connection as a failure of the host
+   */
+  private void unlessProxyHasFailed(Runnable blameHost) {
+    if (proxy.isEmpty()) {
+      blameHost.run();
+    } else if (!checksProxy) {
+      checksProxy = true;
+      var _ =
+          proxy
+              .get()
+              .check()
+              .thenAccept(
+                  failure ->
+                      execute(() -> failure.ifPresentOrElse(this::onProxyFailed, blameHost)));
+    }
+  }
+
+  private void onProxyFailed(ProxyException failure) {
+    phase.onProxyFailed(failure.reply());
   }
 
   @Override
@@ -401,7 +453,13 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
         attemptTimer.onHandshakeEnd(
             session.getProtocol(), session.getCipherSuite(), tlsPolicy.check().verified());
       }
-      phase.onTls(handshake.isSuccess(), detail);
+      if (handshake.isSuccess() || channel.isActive()) {
+        phase.onTls(handshake.isSuccess(), detail);
+      } else {
+        unlessProxyHasFailed(() -> phase.onTls(false, detail));
+      }
+    } else if (event instanceof ProxyException failure) {
+      onProxyFailed(failure);
     }
   }
 
@@ -416,13 +474,12 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
       case DecoderException e ->
           protocolError(Objects.toString(e.getMessage(), "invalid SMTP reply"));
       case RuntimeException e -> internalError(e);
-      default ->
-          lose(
-              SmtpReply.of(
-                  451,
-                  "4.4.2",
-                  "Connection to " + host + " lost (awaiting " + phase.awaits() + ")"),
-              false);
+      default -> {
+        if (proxy.isPresent()) {
+          var _ = channel.close();
+        }
+        unlessProxyHasFailed(() -> lose(SmtpReply.of(451, "4.4.2", lostText()), false));
+      }
     }
   }
 
@@ -467,6 +524,11 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void onReply(SmtpReply reply) {
+      close();
+    }
+
+    @Override
+    public void onProxyFailed(SmtpReply reason) {
       close();
     }
 

@@ -49,6 +49,9 @@ final class SmtpHandshake implements ConnectionPhase {
      */
     void unusable(SmtpReply reply);
 
+    /** Called when the proxy of the source has failed. The connection is closed. */
+    void proxyFailed(SmtpReply reply);
+
     /** Called when the host rejects the login. The connection is closed. */
     void loginFailed(SmtpReply reply);
 
@@ -278,6 +281,13 @@ final class SmtpHandshake implements ConnectionPhase {
     reported = true;
     connection.leave();
     listener.refused(reply);
+  }
+
+  @Override
+  public void onProxyFailed(SmtpReply reason) {
+    reported = true;
+    connection.lose(reason, false);
+    listener.proxyFailed(reason);
   }
 
   @Override

@@ -965,6 +965,16 @@ public final class SmtpTransaction<R extends Recipient>
   }
 
   @Override
+  public void onProxyFailed(SmtpReply reason) {
+    if (state != State.DOT) {
+      abandon(reason);
+    } else if (!connection.channel().isActive()) {
+      connection.lose(reason, false);
+    }
+    // Otherwise the reply may still arrive, and the host may have accepted the message (I6).
+  }
+
+  @Override
   public void onLost(SmtpReply reason, boolean silent) {
     reportRetries();
     feed.cancel();
