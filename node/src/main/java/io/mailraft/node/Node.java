@@ -173,6 +173,7 @@ public final class Node implements AutoCloseable {
     DeliveryProbes probes = new DeliveryProbes(policy.automaticSuppression());
     this.delivery = createDelivery(context, returnPaths, probes);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
+    queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
     this.claimPath = policy.createClaimPath(delivery);
     this.feedback = new FeedbackModule(context, security, policy, returnPaths, delivery.dns());
     this.admin =

@@ -10,6 +10,8 @@ public enum FaultCause {
   NO_DNS(
       "check the name servers of that machine (dns.servers), and its firewall", Handover.NOTHING),
   STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
+  PROXY_FAILED(
+      "repair the proxy, or the network or login between the node and the proxy", Handover.NOTHING),
   DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP);
 
   private final String remedy;
