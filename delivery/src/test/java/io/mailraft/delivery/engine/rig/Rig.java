@@ -198,6 +198,20 @@ public final class Rig implements AutoCloseable {
       return pool(ZonePool.Ipv6.AUTO, ZonePool.PoolHash.NONE, sources);
     }
 
+    public Setup pool(PoolSource... sources) {
+      ZonePool pool = new ZonePool(List.of(sources), ZonePool.Ipv6.AUTO, ZonePool.PoolHash.NONE);
+      zone =
+          new ZoneConfig(
+              zone.name(),
+              zone.connections(),
+              zone.host(),
+              zone.port(),
+              zone.routing(),
+              pool,
+              zone.throttle());
+      return this;
+    }
+
     /** Sets the TLS settings of the engine. */
     public Setup tls(TlsSettings other) {
       tls = other;
