@@ -75,7 +75,7 @@ public final class TestConnection implements ConnectionAttempt.Listener {
 
   @Override
   public void onFailed(ConnectionAttempt.Failure failure, SmtpReply reply, String host) {
-    if (attempt.localAddress().isPresent()) {
+    if (attempt.localAddress().isPresent() && failure != ConnectionAttempt.Failure.PROXY) {
       result.complete(ConnectionCheck.Result.CONNECTED);
     } else if (NoAnswer.isReason(reply) && !NoAnswer.isOfDns(reply)) {
       result.complete(ConnectionCheck.Result.FAILED);
