@@ -1,0 +1,121 @@
+package io.mailraft.system.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
+import io.mailraft.system.cluster.RecordingSink;
+import io.mailraft.system.cluster.ZoneRun;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.testkit.cluster.ProxyProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three nodes that send through two proxies. A deferred delivery would wait for minutes. */
+@Tag("long")
+class ProxyClusterTest {
+  private static final String OF_HAPROXY = "127.0.0.31";
+  private static final String OF_SOCKS = "127.0.0.32";
+  private static final String PASSWORD = "Tr0ub4dor";
+  private static final int DELIVERIES = 20;
+
+  @TempDir private Path directory;
+
+  @Test
+  void i14_addresses_of_proxies_outlive_a_node_and_mail_outlives_a_proxy() throws Exception {
+    assumeTrue(ProxyProcess.isInstalled(), "haproxy, dante-server or microsocks is not installed");
+    try (RecordingSink sink = RecordingSink.start(SinkScript.OBEDIENT);
+        ProxyProcess haproxy =
+            ProxyProcess.haproxy(directory, OF_HAPROXY, sink.port(), "127.0.0.0/24");
+        ProxyProcess socks = ProxyProcess.microsocks(OF_SOCKS, "ann", PASSWORD);
+        ZoneRun run =
+            ZoneRun.start(3, "zones: { default: { host: 127.0.0.1, port: ${port} } }\n", "", "")) {
+      NodeProcess n1 = run.cluster.nodes().getFirst();
+      String document =
+          """
+          zones:
+            default:
+              host: 127.0.0.1
+              port: %d
+              connections: 6
+              pool:
+                - { address: %s, name: a.example, proxy: { haproxy: "%s" } }
+                - { address: %s, name: b.example, proxy: { socks5: "%s", auth: { user: ann, secret: proxy } } }
+          """
+              .formatted(sink.port(), OF_HAPROXY, haproxy.server(), OF_SOCKS, socks.server());
+      assertThat(run.apply(document).text()).contains("pool[1].proxy.auth.secret");
+      Path secret = Files.writeString(directory.resolve("secret"), PASSWORD);
+      CommandResult.expect(0, n1, "secret", "set", "proxy", "-f", secret.toString());
+      CommandResult applied = run.apply(document);
+      assertThat(applied.status()).as(applied.text()).isZero();
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "all nodes serve the pool",
+          () -> run.connections(n1, "default").equals(Map.of("n1", 2, "n2", 2, "n3", 2)));
+
+      CommandResult.expect(0, n1, "suspend", "--source", OF_HAPROXY, "--reason", "test");
+      assertThat(
+              CommandResult.expect(0, n1, "probe", "x@probe.example", "--from", "s@sender.example"))
+          .contains(OF_SOCKS);
+      CommandResult.expect(0, n1, "resume", "--source", OF_HAPROXY, "--reason", "test");
+
+      run.queue("before.example", DELIVERIES);
+      awaitMail(sink, "before.example", "no fault");
+      haproxy.freeze();
+      for (int i = 0; i < DELIVERIES; i++) {
+        run.queue("frozen.example", 1);
+      }
+      awaitMail(sink, "frozen.example", "one proxy hangs");
+      assertThat(sink.sources("frozen.example")).containsOnlyKeys(OF_SOCKS);
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "status names the proxy",
+          () ->
+              run.command("status").text().contains("HAProxy " + haproxy.server() + " has failed"));
+
+      haproxy.kill();
+      socks.kill();
+      run.queue("waiting.example", DELIVERIES);
+      String id = run.lastId;
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "all nodes report the fault",
+          () ->
+              run.command("status")
+                      .text()
+                      .lines()
+                      .filter(line -> line.contains(socks.server() + " has failed"))
+                      .count()
+                  == 3);
+      System.out.println(run.command("status").text() + run.why(id));
+      assertThat(run.command("status").text()).doesNotContain("refuses mail", "Automatic action");
+      haproxy.restart();
+      awaitMail(sink, "waiting.example", "a proxy is back");
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "the timeline names the source",
+          () -> run.command("message", "show", id).text().contains(OF_HAPROXY));
+
+      assertThat(Files.readString(n1.errorLog()) + Files.readString(n1.outputLog()))
+          .doesNotContain(PASSWORD);
+      n1.kill();
+      run.queue("after.example", DELIVERIES);
+      awaitMail(sink, "after.example", "a node is killed");
+      assertThat(sink.sources("after.example")).containsOnlyKeys(OF_HAPROXY);
+    }
+  }
+
+  private static void awaitMail(RecordingSink sink, String domain, String state) throws Exception {
+    long begin = System.nanoTime();
+    Await.until(ClusterRun.TIMEOUT, "mail for " + domain, () -> sink.arrived(domain) >= DELIVERIES);
+    System.out.printf(
+        "%s: mail has arrived after %.1f s%n", state, (System.nanoTime() - begin) / 1e9);
+  }
+}
