@@ -777,7 +777,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   /** Like {@link #history(OwnerFilter)}, for one thread whose reads a meter can delay. */
   public MessageHistory history(OwnerFilter filter, ReadMeter meter) {
-    return new MessageHistory(replicas, browser(filter, meter), filter);
+    return new MessageHistory(replicas, browser(filter, meter), filter, restorer()::origin);
   }
 
   /** Returns the health of this node's replicas. */

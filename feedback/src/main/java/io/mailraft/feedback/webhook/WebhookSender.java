@@ -254,6 +254,8 @@ final class WebhookSender {
             "|",
             endpoint.name(),
             state.getCursor(),
+            // Positions alone occur again in a cluster that was set up again.
+            Long.toString(state.getCursorMillis()),
             end.toString(),
             lost.toString(),
             endpoint.format().name(),

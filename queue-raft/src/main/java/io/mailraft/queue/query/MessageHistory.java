@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -49,11 +50,15 @@ public final class MessageHistory {
   private final NodeReplicas replicas;
   private final QueueBrowser browser;
   private final OwnerFilter filter;
+  private final Supplier<String> origin;
 
   /**
    * @param filter selection of the messages that the caller may access
+   * @param origin returns the {@link EventCursor#origin} of this cluster
    */
-  public MessageHistory(NodeReplicas replicas, QueueBrowser browser, OwnerFilter filter) {
+  public MessageHistory(
+      NodeReplicas replicas, QueueBrowser browser, OwnerFilter filter, Supplier<String> origin) {
+    this.origin = origin;
     this.replicas = replicas;
     this.browser = browser;
     this.filter = filter;
@@ -177,7 +182,8 @@ public final class MessageHistory {
     return new EventCursor(
         replicas.shards().stream()
             .map(shard -> new Position(group(shard.number()).applied().index() + 1, -1))
-            .toList());
+            .toList(),
+        origin.get());
   }
 
   /**
@@ -189,7 +195,14 @@ public final class MessageHistory {
    *     reader would read only events of one busy shard
    */
   StreamPage stream(EventCursor after, int limit, int first) {
-    return stream(after, Optional.empty(), limit, first);
+    String own = origin.get();
+    if (after.origin().equals(own)) {
+      return stream(after, Optional.empty(), limit, first);
+    }
+    // Positions of another cluster mean nothing here, and its last events are lost.
+    StreamPage page =
+        stream(new EventCursor(List.of(Position.START), own), Optional.empty(), limit, first);
+    return new StreamPage(page.events(), page.end(), page.gap() || !after.isStart(), false);
   }
 
   private StreamPage stream(EventCursor after, Optional<EventCursor> end, int limit, int first) {

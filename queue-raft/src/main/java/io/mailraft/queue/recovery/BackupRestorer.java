@@ -16,6 +16,7 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.Formats;
+import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.shard.Shard;
@@ -23,10 +24,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Restore of a new cluster from a backup. Its records go through the logs, and can be applied
@@ -60,6 +63,11 @@ public final class BackupRestorer {
     return entries.value(NAMESPACE, KEY);
   }
 
+  /** Returns the {@link EventCursor#origin} of this cluster. */
+  public String origin() {
+    return restore().map(StoredRestore::getOrigin).orElse("");
+  }
+
   /**
    * Begins a restore, or continues an interrupted one of the same backup.
    *
@@ -90,7 +98,16 @@ public final class BackupRestorer {
           "the restore of backup %s is incomplete; repeat it, or create a new cluster"
               .formatted(earlier.get().getBackup().getId()));
     }
-    write(StoredRestore.newBuilder().setBackup(backup).setWithoutSecrets(withoutSecrets).build());
+    String origin =
+        earlier
+            .map(StoredRestore::getOrigin)
+            .orElseGet(() -> HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()));
+    write(
+        StoredRestore.newBuilder()
+            .setOrigin(origin)
+            .setBackup(backup)
+            .setWithoutSecrets(withoutSecrets)
+            .build());
   }
 
   private void write(StoredRestore restore) throws QueueException {
@@ -218,6 +235,9 @@ public final class BackupRestorer {
     StoreMessage.Builder held = message.toBuilder();
     boolean heldBefore = false;
     for (Recipient.Builder recipient : held.getRecipientsBuilderList()) {
+      if (recipient.getEnded() != 0) {
+        continue;
+      }
       heldBefore |= !recipient.getHeld().isEmpty();
       recipient.setHeld(
           recipient.getHeld().isEmpty() ? reason : reason + "; before, " + recipient.getHeld());

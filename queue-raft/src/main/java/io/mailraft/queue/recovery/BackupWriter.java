@@ -92,7 +92,10 @@ public final class BackupWriter {
       }
       output.add(message.get());
       end.setMessages(end.getMessages() + 1);
-      int deliveries = message.get().getStoreMessage().getRecipientsCount();
+      long deliveries =
+          message.get().getStoreMessage().getRecipientsList().stream()
+              .filter(recipient -> recipient.getEnded() == 0)
+              .count();
       end.setDeliveries(end.getDeliveries() + deliveries);
     }
   }

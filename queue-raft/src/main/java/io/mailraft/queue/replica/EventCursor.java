@@ -13,10 +13,13 @@ import java.util.stream.Collectors;
  * cursor means the same position on every node.
  *
  * @param shards positions by shard number
+ * @param origin mark of a restored cluster, whose logs begin at 0 again; empty in other clusters
  */
-public record EventCursor(List<Position> shards) {
+public record EventCursor(List<Position> shards, String origin) {
   private static final int SHARDS_MAX = 256;
   private static final Pattern POSITION = Pattern.compile("([0-9]{1,18})(?:\\.([0-9]{1,9}))?");
+
+  private static final Pattern ORIGIN = Pattern.compile("[0-9a-f]{8}");
 
   public EventCursor {
     shards = List.copyOf(shards);
@@ -29,7 +32,9 @@ public record EventCursor(List<Position> shards) {
    */
   public static EventCursor parse(String text) {
     List<Position> positions = new ArrayList<>();
-    for (String part : Splitter.on('-').split(text)) {
+    int mark = text.indexOf('_');
+    boolean hasOrigin = mark >= 0 && ORIGIN.matches(text.substring(mark + 1));
+    for (String part : Splitter.on('-').split(hasOrigin ? text.substring(0, mark) : text)) {
       Matcher matcher = POSITION.matcher(part);
       if (!matcher.matches() || positions.size() >= SHARDS_MAX) {
         throw new IllegalArgumentException(
@@ -40,12 +45,17 @@ public record EventCursor(List<Position> shards) {
           new Position(
               Long.parseLong(matcher.group(1)), ordinal == null ? -1 : Integer.parseInt(ordinal)));
     }
-    return new EventCursor(positions);
+    return new EventCursor(positions, hasOrigin ? text.substring(mark + 1) : "");
   }
 
   /** Returns the position in a shard; its start if the shard was added after this cursor. */
   public Position of(int shard) {
     return shard < shards.size() ? shards.get(shard) : Position.START;
+  }
+
+  /** Returns whether this cursor is before all events. */
+  public boolean isStart() {
+    return shards.stream().allMatch(Position.START::equals);
   }
 
   public EventCursor with(int shard, Position position) {
@@ -54,12 +64,13 @@ public record EventCursor(List<Position> shards) {
       changed.add(Position.START);
     }
     changed.set(shard, position);
-    return new EventCursor(changed);
+    return new EventCursor(changed, origin);
   }
 
   @Override
   public String toString() {
-    return shards.stream().map(EventCursor::format).collect(Collectors.joining("-"));
+    return shards.stream().map(EventCursor::format).collect(Collectors.joining("-"))
+        + (origin.isEmpty() ? "" : "_" + origin);
   }
 
   public static String format(Position position) {

@@ -680,6 +680,14 @@ final class DeliveryTable {
     return after;
   }
 
+  /** Stores a delivery that had ended before a backup. It gets no event, so none is sent twice. */
+  void createEnded(DeliveryId delivery, StoredDelivery ended, Batch batch) {
+    byte[] key = ShardKeys.delivery(delivery);
+    byte[] row = ended.toByteArray();
+    batch.put(ShardKeys.DELIVERY, key, row);
+    timelines.ended(key, row);
+  }
+
   /** Returns the host to store with an ended delivery. Most rows do not need it. */
   private static String lastHost(
       StoredDelivery before, DeliveryState end, StoredEvent.Builder event) {

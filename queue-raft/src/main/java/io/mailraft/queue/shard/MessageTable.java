@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -40,6 +41,13 @@ final class MessageTable {
 
   /** Maximum number of chunks of a message: 64 GiB if all chunks are full. */
   static final int CHUNKS_MAX = 65_536;
+
+  private static final Set<Integer> FINAL_STATES =
+      Set.of(
+          DeliveryState.END_DELIVERED_VALUE,
+          DeliveryState.END_BOUNCED_VALUE,
+          DeliveryState.END_EXPIRED_VALUE,
+          DeliveryState.END_CANCELLED_VALUE);
 
   private final int shard;
   private final DeliveryTable deliveries;
@@ -114,10 +122,14 @@ final class MessageTable {
       batch.put(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id), ShardKeys.NONE);
     }
     if (rows.size() > 1) {
-      batch.put(ShardKeys.OPEN_COUNT, uploadKey, ShardKeys.number(rows.size()));
+      batch.put(ShardKeys.OPEN_COUNT, uploadKey, ShardKeys.number(openRecipients(record)));
     }
     for (int i = 0; i < rows.size(); i++) {
       DeliveryId delivery = new DeliveryId(id, i + 1);
+      if (record.getRecipients(i).getEnded() != 0) {
+        deliveries.createEnded(delivery, rows.get(i), batch);
+        continue;
+      }
       traffic.accepted(rows.get(i).getZone());
       if (rows.get(i).getState() == DeliveryState.DELIVERY_DEFERRED) {
         deliveries.createDeferred(delivery, rows.get(i), batch);
@@ -132,6 +144,11 @@ final class MessageTable {
     return Optional.empty();
   }
 
+  private static int openRecipients(StoreMessage record) {
+    return (int)
+        record.getRecipientsList().stream().filter(recipient -> recipient.getEnded() == 0).count();
+  }
+
   /**
    * Creates the row of a new delivery.
    *
@@ -139,12 +156,15 @@ final class MessageTable {
    */
   private static StoredDelivery row(Recipient recipient, long messageMillis, long stampMillis) {
     long later = Math.max(messageMillis, recipient.getSendAtMillis());
-    long sendAtMillis = later > stampMillis ? later : 0;
+    boolean isOpen = recipient.getEnded() == 0;
+    long sendAtMillis = isOpen && later > stampMillis ? later : 0;
+    DeliveryState state =
+        sendAtMillis == 0 ? DeliveryState.QUEUED : DeliveryState.DELIVERY_DEFERRED;
     return StoredDelivery.newBuilder()
         .setAddress(recipient.getAddress())
         .setZone(recipient.getZone())
         .setDomain(recipient.getDomain())
-        .setState(sendAtMillis == 0 ? DeliveryState.QUEUED : DeliveryState.DELIVERY_DEFERRED)
+        .setStateValue(isOpen ? state.getNumber() : recipient.getEnded())
         .setNextMillis(sendAtMillis)
         .setSendAtMillis(later > messageMillis ? later : 0)
         .setNotify(recipient.getNotify())
@@ -172,8 +192,13 @@ final class MessageTable {
       if (recipient.getZone().indexOf('\0') >= 0 || recipient.getDomain().indexOf('\0') >= 0) {
         return Optional.of("a zone or domain of message " + id + " contains NUL");
       }
+      if (recipient.getEnded() != 0 && !FINAL_STATES.contains(recipient.getEnded())) {
+        return Optional.of("a recipient of message " + id + " has an unknown final state");
+      }
     }
-    return Optional.empty();
+    return openRecipients(record) == 0
+        ? Optional.of("message " + id + " has no open delivery")
+        : Optional.empty();
   }
 
   /** Stores a chunk of an upload. Returns the reason if the record is rejected. */

@@ -21,7 +21,7 @@ import java.util.Optional;
 
 /**
  * Reader of the open messages of a shard as log records that store them again. Deliveries that have
- * ended are omitted.
+ * ended keep their numbers, because return paths and applications refer to them.
  *
  * @param view state that does not change between reads
  */
@@ -54,13 +54,10 @@ public record OpenMessages(Shard shard, ReadView view) {
             .setEnvelope(envelope(message.getEnvelope()))
             .setBodyBytes(message.getBodyBytes());
     for (int seq = 1; seq <= message.getRecipients(); seq++) {
-      Optional<StoredDelivery> delivery = DeliveryTable.find(new DeliveryId(id, seq), view);
-      if (delivery.filter(row -> DeliveryTable.isOpen(row.getState())).isPresent()) {
-        record.addRecipients(
-            recipient(record.getRecipientsCount() + 1, message.getEnvelope(), delivery.get()));
-      }
+      StoredDelivery row = DeliveryTable.find(new DeliveryId(id, seq), view).orElseThrow();
+      record.addRecipients(recipient(seq, message.getEnvelope(), row));
     }
-    if (record.getRecipientsCount() == 0) {
+    if (record.getRecipientsList().stream().allMatch(recipient -> recipient.getEnded() != 0)) {
       return Optional.empty();
     }
     if (message.getChunks() == 1) {
@@ -96,9 +93,11 @@ public record OpenMessages(Shard shard, ReadView view) {
   }
 
   private static Recipient recipient(int seq, Envelope envelope, StoredDelivery row) {
-    boolean later = row.getSinceMillis() == DeliveryTable.NOT_YET;
+    boolean isOpen = DeliveryTable.isOpen(row.getState());
+    boolean later = isOpen && row.getSinceMillis() == DeliveryTable.NOT_YET;
     return Recipient.newBuilder()
         .setSeq(seq)
+        .setEnded(isOpen ? 0 : row.getStateValue())
         .setAddress(row.getAddress())
         .setZone(row.getZone())
         .setDomain(row.getDomain())

@@ -6,9 +6,16 @@ import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.stored.EventKind;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.Operation;
+import io.mailraft.queue.model.OperationRequest;
+import io.mailraft.queue.query.EventStream;
+import io.mailraft.queue.query.StreamPage;
+import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,10 +37,19 @@ final class BackupRestorerTest {
   void any_node_of_a_cluster_restores_all_nodes() throws Exception {
     List<BackupRecord> records = new ArrayList<>();
     AtomicInteger begun = new AtomicInteger();
+    MessageId partly;
+    EventCursor oldCursor;
     try (QueueCluster lost = new QueueCluster(first, 1, 2).startAll()) {
       for (int i = 0; i < 10; i++) {
         QueueCluster.submit(lost.queue("n1"), QueueCluster.body(i == 0 ? 1_000_000 : 1000), 2);
       }
+      Queue old = lost.queue("n1");
+      partly = QueueCluster.submit(old, QueueCluster.body(1000), 2);
+      old.operations().apply(new OperationRequest(Operation.CANCEL, "test"), partly, 1);
+      QueueCluster.await(
+          "end of the first delivery",
+          () -> states(old, partly).contains("1 user1@d1.example END_CANCELLED"));
+      oldCursor = EventCursor.parse(old.history().now().toString());
       BackupEnd end =
           lost.queue("n1")
               .backup()
@@ -51,7 +67,8 @@ final class BackupRestorerTest {
                       records.add(BackupRecord.newBuilder().setChange(record).build());
                     }
                   });
-      assertThat(end.getMessages()).isEqualTo(10);
+      assertThat(end.getMessages()).isEqualTo(11);
+      assertThat(end.getDeliveries()).isEqualTo(21);
       assertThat(begun).hasValue(1);
       records.add(BackupRecord.newBuilder().setEnd(end).build());
     }
@@ -61,8 +78,13 @@ final class BackupRestorerTest {
       queue.restorer().begin(header, false);
       assertThat(queue.restorer().apply(ID, records)).isTrue();
       for (String node : cluster.running()) {
-        QueueCluster.await("held mail on " + node, () -> held(cluster.queue(node)) == 20);
+        QueueCluster.await("held mail on " + node, () -> held(cluster.queue(node)) == 21);
       }
+      assertThat(states(queue, partly))
+          .containsExactly("1 user1@d1.example END_CANCELLED", "2 user2@d2.example HELD");
+      checkCursors(queue, oldCursor);
+      queue.operations().apply(new OperationRequest(Operation.CANCEL, "test"), partly, 2);
+      QueueCluster.await("end of the message", () -> queue.browser().message(partly).isEmpty());
       assertThat(cluster.queue("n1").verifyState(TestTimeout.MAX))
           .hasSize(9)
           .allMatch(replica -> replica.error().isEmpty());
@@ -71,5 +93,29 @@ final class BackupRestorerTest {
 
   private static long held(Queue queue) {
     return queue.zones().getOrDefault(QueueCluster.ZONE, DeliveryCounts.ZERO).held();
+  }
+
+  private static void checkCursors(Queue queue, EventCursor old) throws Exception {
+    StreamPage page = firstPage(queue, old);
+    assertThat(page.gap()).isTrue();
+    assertThat(page.events())
+        .filteredOn(item -> item.event().what().getKind() == EventKind.EVENT_ACCEPTED)
+        .hasSize(11);
+    StreamPage next = firstPage(queue, EventCursor.parse(page.end().toString()));
+    assertThat(next.gap()).isFalse();
+    assertThat(next.events()).isEmpty();
+    assertThat(firstPage(queue, EventCursor.parse("0")).gap()).isFalse();
+  }
+
+  private static StreamPage firstPage(Queue queue, EventCursor after) throws Exception {
+    try (EventStream stream = queue.history().follow(after)) {
+      return stream.next(100, TestTimeout.MAX);
+    }
+  }
+
+  private static List<String> states(Queue queue, MessageId id) {
+    return queue.history().deliveries(id, 1, 10).stream()
+        .map(row -> row.seq() + " " + row.delivery().getAddress() + " " + row.delivery().getState())
+        .toList();
   }
 }

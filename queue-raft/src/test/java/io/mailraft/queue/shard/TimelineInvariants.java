@@ -134,6 +134,8 @@ final class TimelineInvariants {
     List<StoredEvent> ends = events.stream().filter(TimelineInvariants::isEnd).toList();
     if (DeliveryTable.isOpen(row.getState())) {
       assertThat(ends).as("ends of %s", delivery).isEmpty();
+    } else if (row.getLastMillis() == 0) {
+      assertThat(events).as("events of %s, which was restored after its end", delivery).isEmpty();
     } else {
       assertThat(ends).as("ends of %s", delivery).hasSize(1);
       assertThat(events.getLast()).as("end of %s", delivery).isEqualTo(ends.getFirst());
