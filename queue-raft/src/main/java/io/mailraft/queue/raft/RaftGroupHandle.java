@@ -23,7 +23,9 @@ public interface RaftGroupHandle {
     return false;
   }
 
-  /** Returns false while this node has no replica of the group, and no node with one answers. */
+  /**
+   * Returns false while this node has no replica of the group, and no other node can answer reads.
+   */
   default boolean isReadable() {
     return true;
   }

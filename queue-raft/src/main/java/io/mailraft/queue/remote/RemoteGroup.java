@@ -48,6 +48,9 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   private static final Duration STATUS_INTERVAL = Duration.ofMillis(250);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
+  /** Number of answers after which no election is expected any more: those of ten seconds. */
+  private static final int OUTDATED_ANSWERS_MAX = 40;
+
   private final String name;
   private final int shard;
   private final RecordFilter filter;
@@ -66,6 +69,9 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
 
   /** Whether no replica has answered the last request for its status. */
   private volatile boolean isSilent;
+
+  /** Number of consecutive answers of replicas that lack entries and have no leader. */
+  private volatile int outdatedAnswers;
 
   private volatile boolean closed;
 
@@ -116,6 +122,10 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
       traffic.add(shard, next.getResults());
       status = Optional.of(next);
       isSilent = false;
+      // Reads never go back in time, so such a replica cannot answer them.
+      boolean isOutdated =
+          next.getLeader().isEmpty() && next.getPosition().getIndex() < applied().index();
+      outdatedAnswers = isOutdated ? Math.min(outdatedAnswers + 1, OUTDATED_ANSWERS_MAX) : 0;
     } catch (ReplicaUnavailableException e) {
       if (status.isPresent()) {
         LOG.warn("no replica answers group={} error=\"{}\"", name, e.getMessage());
@@ -165,7 +175,7 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
 
   @Override
   public boolean isReadable() {
-    return !isSilent;
+    return !isSilent && outdatedAnswers < OUTDATED_ANSWERS_MAX;
   }
 
   @Override
