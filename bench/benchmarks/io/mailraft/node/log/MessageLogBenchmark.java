@@ -60,7 +60,7 @@ public class MessageLogBenchmark {
         };
     storing.setName("keeping");
     storing.start();
-    BoundedAppender bounded = new BoundedAppender(context, storing, 8192);
+    BoundedAppender bounded = new BoundedAppender(context, storing, 8192, Duration.ZERO);
     bounded.start();
     Logger logger = context.getLogger(LogConfig.MESSAGES);
     logger.setAdditive(false);

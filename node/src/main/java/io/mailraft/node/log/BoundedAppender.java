@@ -5,24 +5,37 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Asynchronous appender that never blocks the logging thread. If the queue is full, events are
- * dropped and counted.
+ * Asynchronous appender that blocks the logging thread for at most a given time. If the queue is
+ * full, events are dropped and counted.
  */
 final class BoundedAppender extends AsyncAppender {
   private final Semaphore permits;
   private final AtomicLong dropped = new AtomicLong();
+  private final Duration waitMax;
+  private final Map<ILoggingEvent, CountDownLatch> awaited = new ConcurrentHashMap<>();
+
+  /** Whether a thread has waited in vain. No thread waits again until the queue is empty. */
+  private volatile boolean isBehind;
 
   /**
    * @param events queue length, including the event that is being written
+   * @param waitMax time for which a thread waits until its event is written, so that a crash does
+   *     not lose the event; can be zero
    */
-  BoundedAppender(LoggerContext context, Appender<ILoggingEvent> to, int events) {
+  BoundedAppender(LoggerContext context, Appender<ILoggingEvent> to, int events, Duration waitMax) {
     // Must be first: without a context, Logback prints its status messages to standard output.
     setContext(context);
     this.permits = new Semaphore(events);
+    this.waitMax = waitMax;
     setQueueSize(events);
     setDiscardingThreshold(0);
     setNeverBlock(true);
@@ -35,6 +48,13 @@ final class BoundedAppender extends AsyncAppender {
               to.doAppend(event);
             } finally {
               permits.release();
+              if (permits.availablePermits() == events) {
+                isBehind = false;
+              }
+              CountDownLatch written = awaited.get(event);
+              if (written != null) {
+                written.countDown();
+              }
             }
           }
         };
@@ -47,10 +67,25 @@ final class BoundedAppender extends AsyncAppender {
   /** The queue length equals the number of permits, so the queue accepts an event with a permit. */
   @Override
   protected void append(ILoggingEvent event) {
-    if (permits.tryAcquire()) {
+    if (!permits.tryAcquire()) {
+      dropped.incrementAndGet();
+    } else if (waitMax.isZero() || isBehind) {
       super.append(event);
     } else {
-      dropped.incrementAndGet();
+      appendAndWait(event);
+    }
+  }
+
+  private void appendAndWait(ILoggingEvent event) {
+    CountDownLatch written = new CountDownLatch(1);
+    awaited.put(event, written);
+    try {
+      super.append(event);
+      if (!Uninterruptibles.awaitUninterruptibly(written, waitMax)) {
+        isBehind = true;
+      }
+    } finally {
+      awaited.remove(event);
     }
   }
 

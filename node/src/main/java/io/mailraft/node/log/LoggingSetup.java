@@ -9,6 +9,8 @@ import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import io.mailraft.config.node.LogConfig;
+import java.time.Duration;
+import java.util.Optional;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
@@ -21,10 +23,18 @@ public final class LoggingSetup implements AutoCloseable {
   /** Timeout for writing the queued lines at the end. */
   private static final int FLUSH_MILLIS_MAX = 1000;
 
-  private final BoundedAppender messages;
+  /**
+   * Time for which a thread waits for a line outside of the message log. Standard error can lead to
+   * a disk that hangs, and the node must then still transfer its leadership (I14).
+   */
+  private static final Duration WAIT_MAX = Duration.ofSeconds(1);
 
-  private LoggingSetup(BoundedAppender messages) {
+  private final BoundedAppender messages;
+  private final Optional<BoundedAppender> others;
+
+  private LoggingSetup(BoundedAppender messages, Optional<BoundedAppender> others) {
     this.messages = messages;
+    this.others = others;
   }
 
   /**
@@ -38,7 +48,8 @@ public final class LoggingSetup implements AutoCloseable {
     LoggerContext context = context();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     if (System.getProperty("logback.configurationFile") != null) {
-      return messages(config, context, toRootAppenders(context, root));
+      return new LoggingSetup(
+          messages(config, context, toRootAppenders(context, root)), Optional.empty());
     }
     ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
     stderr.setContext(context);
@@ -47,10 +58,13 @@ public final class LoggingSetup implements AutoCloseable {
     stderr.setEncoder(encoder(config, context));
     stderr.addFilter(new LibraryLogFilter());
     stderr.start();
+    BoundedAppender others = new BoundedAppender(context, stderr, QUEUE_LENGTH, WAIT_MAX);
+    others.setName("others");
+    others.start();
     root.detachAndStopAllAppenders();
-    root.addAppender(stderr);
+    root.addAppender(others);
     root.setLevel(Level.toLevel(config.level().name()));
-    return messages(config, context, stderr);
+    return new LoggingSetup(messages(config, context, stderr), Optional.of(others));
   }
 
   /** Applies the levels of changed settings. The format stays. */
@@ -79,9 +93,9 @@ public final class LoggingSetup implements AutoCloseable {
     return all;
   }
 
-  private static LoggingSetup messages(
+  private static BoundedAppender messages(
       LogConfig config, LoggerContext context, Appender<ILoggingEvent> to) {
-    BoundedAppender bounded = new BoundedAppender(context, to, QUEUE_LENGTH);
+    BoundedAppender bounded = new BoundedAppender(context, to, QUEUE_LENGTH, Duration.ZERO);
     bounded.setName("messages");
     bounded.setMaxFlushTime(FLUSH_MILLIS_MAX);
     bounded.start();
@@ -91,7 +105,7 @@ public final class LoggingSetup implements AutoCloseable {
     logger.setLevel(config.messages() ? Level.INFO : Level.OFF);
     logger.addAppender(bounded);
     context.getLogger(LogConfig.SUBJECTS).setLevel(config.subjects() ? Level.INFO : Level.OFF);
-    return new LoggingSetup(bounded);
+    return bounded;
   }
 
   private static Encoder<ILoggingEvent> encoder(LogConfig config, LoggerContext context) {
@@ -112,11 +126,9 @@ public final class LoggingSetup implements AutoCloseable {
     throw new IllegalStateException("unexpected SLF4J provider; expected Logback");
   }
 
-  /**
-   * Returns the number of lines of the message log that were dropped because its queue was full.
-   */
+  /** Returns the number of lines that were dropped because their queue was full. */
   public long dropped() {
-    return messages.dropped();
+    return messages.dropped() + others.map(BoundedAppender::dropped).orElse(0L);
   }
 
   /** Stops the message log. Writes the queued lines, for at most a second. */

@@ -16,12 +16,13 @@
  * <h2>Threads</h2>
  *
  * One thread formats and writes the message log from a bounded queue ({@code BoundedAppender}).
- * Other lines are written by the thread that logs them.
+ * Other lines have a second queue and thread. The thread that logs such a line waits until it is
+ * written, unless the output has been blocked for a second.
  *
  * <h2>Failure</h2>
  *
- * If the queue is full, lines of the message log are dropped and counted, so that mail does not
- * wait for the log. A crash loses the queued lines.
+ * If a queue is full, lines are dropped and counted, so that mail does not wait for the log. A
+ * crash loses the queued lines.
  *
  * <h2>Security</h2>
  *
@@ -31,7 +32,7 @@
  * <h2>Known limits</h2>
  *
  * With {@code -Dlogback.configurationFile}, that file determines the formats, and the message log
- * goes to the appenders of its root logger.
+ * goes to the appenders of its root logger. Other lines wait for these appenders without a limit.
  */
 @NullMarked
 package io.mailraft.node.log;

@@ -22,11 +22,13 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.slf4j.event.KeyValuePair;
 
 /** Formats of log lines, and the bounded queue of the message log. */
@@ -146,7 +148,7 @@ class LoggingSetupTest {
         };
     slow.setName("slow");
     slow.start();
-    BoundedAppender bounded = new BoundedAppender(context, slow, 10);
+    BoundedAppender bounded = new BoundedAppender(context, slow, 10, Duration.ZERO);
     bounded.start();
     for (int i = 0; i < 100; i++) {
       bounded.doAppend(event("m", null));
@@ -165,12 +167,49 @@ class LoggingSetupTest {
   }
 
   @Test
+  void a_line_outside_of_the_message_log_is_written_before_the_call_returns() {
+    ListAppender<ILoggingEvent> output = new ListAppender<>();
+    output.start();
+    BoundedAppender bounded = new BoundedAppender(context, output, 10, Duration.ofMinutes(1));
+    bounded.start();
+    for (int lines = 1; lines <= 100; lines++) {
+      bounded.doAppend(event("m", null));
+      assertThat(output.list).hasSize(lines);
+    }
+    bounded.stop();
+  }
+
+  @Test
+  @Timeout(60)
+  void i14_an_output_that_hangs_delays_only_the_first_line() {
+    Semaphore disk = new Semaphore(0);
+    AppenderBase<ILoggingEvent> hanging =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            disk.acquireUninterruptibly();
+          }
+        };
+    hanging.start();
+    BoundedAppender bounded = new BoundedAppender(context, hanging, 1000, Duration.ofMillis(100));
+    bounded.start();
+    // A wait for each line would take 100 s.
+    for (int i = 0; i < 1010; i++) {
+      bounded.doAppend(event("m", null));
+    }
+    assertThat(bounded.dropped()).isEqualTo(10);
+    disk.release(1000);
+    bounded.stop();
+  }
+
+  @Test
   void nothing_but_the_ready_line_is_for_standard_output() {
     PrintStream before = System.out;
     ByteArrayOutputStream said = new ByteArrayOutputStream();
     System.setOut(new PrintStream(said, true, StandardCharsets.UTF_8));
     try {
-      BoundedAppender bounded = new BoundedAppender(context, new ListAppender<>(), 10);
+      BoundedAppender bounded =
+          new BoundedAppender(context, new ListAppender<>(), 10, Duration.ZERO);
       bounded.start();
       bounded.stop();
     } finally {
