@@ -19,7 +19,9 @@ import org.slf4j.LoggerFactory;
  * <p>Deleted rows need three steps. A flush writes the deletions to disk. Then tables with many
  * deletions are rewritten. Last, the newest snapshot is replaced if it holds much that the database
  * no longer contains, because it shares old files with the database. The last step comes a minute
- * after the others, or when they are done. Only the maintenance thread uses this class.
+ * after the others, or when they are done.
+ *
+ * <p>On a nearly full disk, all steps run at once, and the snapshot also serves to delete the log.
  */
 final class DiskReclaimer {
   /** Minutes between two rounds. The flush comes a minute before the snapshot. */
@@ -34,6 +36,9 @@ final class DiskReclaimer {
    */
   private static final int GAIN_DIVISOR = 4;
 
+  /** Smallest gain on a nearly full disk: more than the log segments that always remain. */
+  private static final long URGENT_GAIN_BYTES_MIN = 24L << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(DiskReclaimer.class);
 
   private final String group;
@@ -45,6 +50,9 @@ final class DiskReclaimer {
 
   /** Held while files are rewritten. */
   private final Object fileLock = new Object();
+
+  /** Applied index at the last compaction for a nearly full disk. Guarded by the file lock. */
+  private long urgentIndex = -1;
 
   private final AtomicInteger runningTasks = new AtomicInteger();
   private final AtomicBoolean reclaiming = new AtomicBoolean();
@@ -59,21 +67,17 @@ final class DiskReclaimer {
     this.snapshot = snapshot;
   }
 
-  /** Called once a minute. */
+  /** Called once a minute, on one thread. */
   void everyMinute() {
     GroupStorage storage = machine.getStateMachineStorage();
-    try {
-      storage.deleteOlder();
-    } catch (IOException e) {
-      LOG.warn("cannot delete an old snapshot group={} error=\"{}\"", group, e.toString());
-    }
+    deleteOlderSnapshots();
     minutes = (minutes + 1) % ROUND_MINUTES;
     long applied = machine.appliedIndex().applied().index();
     if (minutes == ROUND_MINUTES - 1
         && applied > flushedIndex
         && reclaiming.compareAndSet(false, true)) {
       flushedIndex = applied;
-      startThread(this::reclaim);
+      startReclaiming(this::compact);
     } else {
       snapshotChecked &= minutes != 0;
       checkSnapshot(storage);
@@ -82,6 +86,53 @@ final class DiskReclaimer {
         startThread(() -> machine.database().mergeSmallFiles());
       }
     }
+  }
+
+  /** Called every few seconds while the disk is nearly full. Does not block. */
+  void onDiskNearlyFull() {
+    if (reclaiming.compareAndSet(false, true)) {
+      startReclaiming(this::reclaimAll);
+    }
+  }
+
+  private void reclaimAll() {
+    deleteOlderSnapshots();
+    GroupStorage storage = machine.getStateMachineStorage();
+    long usedBytes = storage.logBytes() + storage.snapshotBytes() + machine.database().fileBytes();
+    // A flush that finds no space would stop the node.
+    long spareBytes =
+        storage.root().toFile().getUsableSpace() - machine.storeMemory().memtableBytes();
+    if (usedBytes < URGENT_GAIN_BYTES_MIN || spareBytes < URGENT_GAIN_BYTES_MIN) {
+      return;
+    }
+    long applied = machine.appliedIndex().applied().index();
+    if (applied > urgentIndex) {
+      urgentIndex = applied;
+      compact();
+    }
+    long outdatedBytes = Math.max(0, storage.snapshotBytes() - machine.database().fileBytes());
+    if (storage.logBytes() + outdatedBytes >= URGENT_GAIN_BYTES_MIN) {
+      snapshot.run(); // Without entries after the last snapshot, Ratis takes no new one.
+    }
+  }
+
+  private void deleteOlderSnapshots() {
+    try {
+      machine.getStateMachineStorage().deleteOlder();
+    } catch (IOException e) {
+      LOG.warn("cannot delete an old snapshot group={} error=\"{}\"", group, e.toString());
+    }
+  }
+
+  private void startReclaiming(Runnable task) {
+    startThread(
+        () -> {
+          try {
+            task.run();
+          } finally {
+            reclaiming.set(false);
+          }
+        });
   }
 
   /**
@@ -119,13 +170,9 @@ final class DiskReclaimer {
     }
   }
 
-  private void reclaim() {
-    try {
-      machine.database().flush();
-      machine.database().mergeSmallFiles();
-      machine.database().compactTombstones();
-    } finally {
-      reclaiming.set(false);
-    }
+  private void compact() {
+    machine.database().flush();
+    machine.database().mergeSmallFiles();
+    machine.database().compactTombstones();
   }
 }

@@ -453,6 +453,11 @@ public final class GroupReplica
     reclaimer.everyMinute();
   }
 
+  /** See {@link DiskReclaimer#onDiskNearlyFull}. */
+  public void reclaimDiskSpace() {
+    reclaimer.onDiskNearlyFull();
+  }
+
   /** Requests a snapshot to free disk space, unless followers need the current one. */
   private void requestSnapshotForSpace() {
     RaftServer.Division opened = division;

@@ -872,6 +872,11 @@ public final class RaftHost implements AutoCloseable {
         .ifPresent(division -> LeadershipTransfer.requestElection(replica, division, node));
   }
 
+  /** Starts to free the disk space that the groups no longer need. Does not block. */
+  public void reclaimDiskSpace() {
+    opened().forEach(GroupReplica::reclaimDiskSpace);
+  }
+
   /** Returns the last log index of a group that is on the disk of this node. */
   public long durableIndex(String group) {
     return replica(group).division().map(opened -> opened.getRaftLog().getFlushIndex()).orElse(-1L);
