@@ -381,6 +381,11 @@ public final class Node implements AutoCloseable {
       }
 
       @Override
+      public Optional<String> diskFault() {
+        return queue.diskFault();
+      }
+
+      @Override
       public Optional<String> stall() {
         return watchdog.stall();
       }

@@ -32,6 +32,7 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.grants.SlotRequestThread;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
@@ -422,6 +423,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private Upload open(Optional<RequestKey> key) throws QueueException {
     if (!accepting) {
       throw new QueueException(Reason.STOPPING, "this node is stopping");
+    }
+    Optional<String> hung = hungDisk();
+    if (hung.isPresent()) {
+      throw new QueueException(Reason.NO_MAJORITY, hung.get());
     }
     return uploads.open(key);
   }
@@ -858,6 +863,19 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return disk.isLow();
   }
 
+  private Optional<String> hungDisk() {
+    return health().faults().detail(FaultCause.DISK_HUNG);
+  }
+
+  /**
+   * Returns why the disk keeps this node from being ready; empty if it does not. Does not block.
+   */
+  public Optional<String> diskFault() {
+    return hungDisk()
+        .or(() -> health().faults().detail(FaultCause.DISK_SLOW))
+        .or(() -> disk.problem().map(_ -> "the disk is nearly full (see queue.minFreeBytes)"));
+  }
+
   /** Returns why this node cannot accept mail; empty if it can. */
   public Optional<String> notReadyReason() {
     if (!accepting) {
@@ -866,8 +884,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     if (!ids.isDone()) {
       return Optional.of("this node has not joined the cluster");
     }
-    if (disk.full()) {
-      return Optional.of("the disk is nearly full (see queue.minFreeBytes)");
+    Optional<String> diskFault = diskFault();
+    if (diskFault.isPresent()) {
+      return diskFault;
     }
     if (replicas.groups().getFirst().leader().isEmpty()) {
       return Optional.of("control has no leader");
@@ -883,6 +902,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * because mail waits for its end.
    */
   public Optional<String> refusalReason() {
+    Optional<String> hung = hungDisk();
+    if (hung.isPresent()) {
+      return hung;
+    }
     if (!replicas.shardsForMail().stream()
         .map(Shard::number)
         .allMatch(replicas.availability()::isOut)) {

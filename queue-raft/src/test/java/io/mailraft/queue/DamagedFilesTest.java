@@ -39,6 +39,7 @@ class DamagedFilesTest {
           "ids",
           "outcomes",
           "raft/.*/log-mark",
+          "raft/disk-probe",
           "raft/.*/in_use.lock",
           "raft/.*/current/raft-meta.conf",
           "raft/.*/db/IDENTITY",

@@ -224,8 +224,12 @@ final class HttpListener {
   /** A stalled node answers on the event loop, because its other threads may not run. */
   private HttpResponse readiness(ServiceRequestContext context, NodeHealth health) {
     Optional<String> stall = health.stall();
-    return stall.isPresent()
-        ? liveness(stall)
+    if (stall.isPresent()) {
+      return liveness(stall);
+    }
+    Optional<String> diskFault = health.diskFault();
+    return diskFault.isPresent()
+        ? readiness(diskFault)
         : respondAsync(context, () -> readiness(health.unready()));
   }
 

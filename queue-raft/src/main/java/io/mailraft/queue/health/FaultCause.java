@@ -12,6 +12,8 @@ public enum FaultCause {
   STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
   PROXY_FAILED(
       "repair the proxy, or the network or login between the node and the proxy", Handover.NOTHING),
+  DISK_HUNG("check the disk or volume of the data directory there", Handover.ALL_WORK),
+  DISK_SLOW("stop other programs that use the disk there, or replace the disk", Handover.ALL_WORK),
   DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP);
 
   private final String remedy;

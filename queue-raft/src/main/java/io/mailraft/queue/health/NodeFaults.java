@@ -89,6 +89,11 @@ public final class NodeFaults {
     return present.containsKey(cause);
   }
 
+  /** Returns what the last check has found for this cause; empty if it has found no fault. */
+  public Optional<String> detail(FaultCause cause) {
+    return Optional.ofNullable(present.get(cause)).map(Fault::getDetail);
+  }
+
   /** Returns the work that this node leaves to other nodes, as of the last check. */
   public Handover handover() {
     return Handover.of(report());

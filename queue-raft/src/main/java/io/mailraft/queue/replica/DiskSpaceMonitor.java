@@ -4,18 +4,19 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
  * Monitor of the free disk space under the data directory. New mail is rejected before the disk is
- * so full that writes of the node could fail.
+ * so full that writes of the node could fail. Thread-safe; only {@link #check} accesses the disk.
  */
 public final class DiskSpaceMonitor {
   /**
    * Interval between two checks: too short to fill the default of {@code queue.minFreeBytes}
    * between them.
    */
-  private static final long CHECK_INTERVAL_NANOS = 50_000_000;
+  static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
 
   /** Space above the minimum that counts as low: a tenth of the disk, up to this size. */
   private static final long LOW_BYTES_MAX = 4L << 30;
@@ -24,9 +25,8 @@ public final class DiskSpaceMonitor {
   private final Path directory;
   private final long minFreeBytes;
   private final long lowBytes;
-  private long checkedNanos;
-  private String problem = "";
-  private long freeBytes;
+  private volatile String problem = "";
+  private volatile long freeBytes;
 
   /**
    * @throws IOException if the file system of the directory cannot be determined
@@ -39,8 +39,8 @@ public final class DiskSpaceMonitor {
     check();
   }
 
-  private void check() {
-    checkedNanos = System.nanoTime();
+  /** Reads the free space. Called once per {@link #CHECK_INTERVAL}, on one thread. */
+  void check() {
     try {
       freeBytes = store.getUsableSpace();
       problem =
@@ -55,19 +55,14 @@ public final class DiskSpaceMonitor {
 
   /**
    * Returns why no mail can be stored: less than {@code queue.minFreeBytes} is free, or the free
-   * space is unknown. Empty if mail can be stored. The result is at most {@link
-   * #CHECK_INTERVAL_NANOS} old.
+   * space is unknown. Empty if mail can be stored.
    */
-  public synchronized Optional<String> problem() {
-    if (System.nanoTime() - checkedNanos > CHECK_INTERVAL_NANOS) {
-      check();
-    }
-    return problem.isEmpty() ? Optional.empty() : Optional.of(problem);
+  public Optional<String> problem() {
+    return Optional.of(problem).filter(text -> !text.isEmpty());
   }
 
   /** Returns the free disk space, as of the last check. */
-  public synchronized long freeBytes() {
-    var _ = problem();
+  public long freeBytes() {
     return freeBytes;
   }
 

@@ -32,13 +32,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Peer service of this node: serves calls of this node and of other nodes for the local groups. */
 public final class LocalPeer implements PeerService {
   private final List<RaftGroupHandle> groups;
   private final List<Shard> shards;
   private final List<ReplicaChecksums> checksums;
-  private final DiskSpaceMonitor disk;
+  private final Function<String, Optional<String>> lackOfSpace;
   private final Consumer<Record> beforeControl;
   private final Consumer<RequestSlots> sends;
   private final Consumer<RequestQuota> quotas;
@@ -48,7 +49,7 @@ public final class LocalPeer implements PeerService {
   /**
    * @param groups the control group, then the shards; can grow, like the next two lists
    * @param checksums one for each group
-   * @param disk if the disk is nearly full, records that store mail are rejected
+   * @param lackOfSpace returns why the group with this name must reject records that store mail
    * @param beforeControl called with each record before it is proposed to the control group
    * @param sends handles requests for permits if this node leads the control group
    * @param quotas handles requests for quota units if this node leads the control group
@@ -57,7 +58,7 @@ public final class LocalPeer implements PeerService {
       List<RaftGroupHandle> groups,
       List<Shard> shards,
       List<ReplicaChecksums> checksums,
-      DiskSpaceMonitor disk,
+      Function<String, Optional<String>> lackOfSpace,
       Consumer<Record> beforeControl,
       Consumer<RequestSlots> sends,
       Consumer<RequestQuota> quotas) {
@@ -67,7 +68,7 @@ public final class LocalPeer implements PeerService {
     this.groups = groups;
     this.shards = shards;
     this.checksums = checksums;
-    this.disk = disk;
+    this.lackOfSpace = lackOfSpace;
     this.beforeControl = beforeControl;
     this.reads = new ReplicaReads(this.groups, this.shards);
   }
@@ -88,11 +89,10 @@ public final class LocalPeer implements PeerService {
     }
     try {
       check(group, record);
-      if (storesMail(record) && disk.full()) {
-        return CompletableFuture.failedFuture(
-            new DiskFullException(
-                "disk of the leader nearly full; free disk space there or lower"
-                    + " queue.minFreeBytes"));
+      Optional<String> noSpace =
+          storesMail(record) ? lackOfSpace.apply(groups.get(group).name()) : Optional.empty();
+      if (noSpace.isPresent()) {
+        return CompletableFuture.failedFuture(new DiskFullException(noSpace.get()));
       }
       if (group == 0) {
         beforeControl.accept(record);

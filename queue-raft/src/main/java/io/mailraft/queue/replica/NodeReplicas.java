@@ -21,7 +21,6 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
 import io.mailraft.queue.grants.SlotSpacing;
-import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
@@ -129,6 +128,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final String clusterName;
   private final TrafficHistory traffic;
   private final NodeFaults faults;
+  private final DiskHealth diskHealth;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
   /** Groups of the shards. The list can grow. */
@@ -157,7 +157,6 @@ public final class NodeReplicas implements AutoCloseable {
     this.control = control;
     this.traffic = traffic;
     faults = new NodeFaults(clock);
-    faults.watch(FaultCause.DISK_FULL, disk::problem);
     CurrentSettings document = assignments::settings;
     this.tasks = parentTasks.group();
     factory =
@@ -179,6 +178,7 @@ public final class NodeReplicas implements AutoCloseable {
             reports::reachesNoReceivers,
             parentTasks);
     members = members(settings);
+    diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
     shardsForMail.addAll(shards);
     List<GroupSpec> specs = specs(control, shards);
@@ -232,7 +232,13 @@ public final class NodeReplicas implements AutoCloseable {
     leases = new LeaseExpirer(groups.getFirst(), control, cluster.leaseTerm(), System::nanoTime);
     own =
         new LocalPeer(
-            groups, shards, checksums, disk, leases::proposing, sends::add, quotaUnits::add);
+            groups,
+            shards,
+            checksums,
+            diskHealth::lackOfSpace,
+            leases::proposing,
+            sends::add,
+            quotaUnits::add);
     peerServer =
         Optional.of(
             new PeerServer(
@@ -536,7 +542,7 @@ public final class NodeReplicas implements AutoCloseable {
    * @throws IOException if its port cannot be used
    */
   public void start(NodeRequests requests, Consumer<Boolean> pauseLease) throws IOException {
-    own.serve(requests.withHealth(faults::report));
+    own.serve(requests.withHealth(() -> diskHealth.addTo(faults.report())));
     leases.start(tasks);
     upgrade.start();
     // A platform thread, because a node whose virtual threads are stalled must transfer its
@@ -561,6 +567,7 @@ public final class NodeReplicas implements AutoCloseable {
     upkeep.every(
         "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
     host.start();
+    diskHealth.start(tasks, upkeep, host::reclaimDiskSpace);
   }
 
   private CompletableFuture<HealthReport> requestHealth(String node) {

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
@@ -94,7 +95,7 @@ class RecordCompatibilityTest {
             Arrays.asList(group, group),
             List.of(),
             List.of(),
-            new DiskSpaceMonitor(directory, 0),
+            _ -> Optional.empty(),
             record -> {},
             request -> {},
             request -> {});

@@ -45,11 +45,12 @@ class DiskFullTest {
   }
 
   private LocalPeer peer(long minFreeBytes) throws IOException {
+    DiskSpaceMonitor disk = new DiskSpaceMonitor(directory, minFreeBytes);
     return new LocalPeer(
         List.of(group, group),
         List.of(),
         List.of(),
-        new DiskSpaceMonitor(directory, minFreeBytes),
+        _ -> disk.problem(),
         record -> {},
         request -> {},
         request -> {});
@@ -68,7 +69,7 @@ class DiskFullTest {
   }
 
   @Test
-  void a_leader_with_a_full_disk_refuses_mail_and_still_accepts_outcomes() throws Exception {
+  void a_shard_without_disk_space_refuses_mail_and_still_accepts_outcomes() throws Exception {
     LocalPeer peer = peer(Long.MAX_VALUE);
     for (Record record : List.of(message(), chunk())) {
       assertThatThrownBy(() -> peer.propose(1, record).get(60, TimeUnit.SECONDS))
@@ -82,7 +83,7 @@ class DiskFullTest {
   }
 
   @Test
-  void a_client_fails_immediately_if_the_disk_of_the_leader_is_full() throws Exception {
+  void a_client_fails_immediately_if_the_shard_has_no_disk_space() throws Exception {
     LeaderClient client =
         new LeaderClient(1, group, peer(0), Map.of(FakeGroup.LEADER, peer(Long.MAX_VALUE)), timer);
     assertThatThrownBy(

@@ -7,7 +7,6 @@ import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryReport;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
@@ -114,14 +113,7 @@ class FullDiskTest {
                 + " has a full disk after "
                 + run.deliveryLedger.acceptedMessages()
                 + " messages");
-        if (isLeader) {
-          Await.until(
-              ClusterRun.TIMEOUT,
-              "the leader rejects mail or has exited",
-              () -> !target.isAlive() || load.lastRefusal().orElse("").contains("452 4.3.1"));
-        } else {
-          run.awaitProgress(100);
-        }
+        run.awaitProgress(100);
         run.deliveryLedger.pathFault(target.id());
         disks.of(target).free();
         if (!target.isAlive()) {

@@ -1,0 +1,135 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.api.link.HealthReport;
+import io.mailraft.queue.health.DiskLatency;
+import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.health.HealthReports;
+import io.mailraft.queue.health.NodeFaults;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.task.PeriodicTasks;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Checks of this node's disk, and their comparison with those of the other nodes (I14). Only two
+ * threads of its own access the disk, so no caller waits for a disk that hangs.
+ */
+final class DiskHealth {
+  private static final Duration RECLAIM_INTERVAL = Duration.ofSeconds(5);
+
+  private final String self;
+  private final Path probeFile;
+  private final DiskSpaceMonitor space;
+  private final CurrentMembers members;
+  private final HealthReports reports;
+  private final DiskLatency latency = new DiskLatency();
+
+  /**
+   * @param directory directory of the logs
+   * @param faults gets the detectors of the disk
+   */
+  DiskHealth(
+      String self,
+      Path directory,
+      DiskSpaceMonitor space,
+      CurrentMembers members,
+      NodeFaults faults,
+      HealthReports reports) {
+    this.self = self;
+    this.probeFile = directory.resolve("disk-probe");
+    this.space = space;
+    this.members = members;
+    this.reports = reports;
+    faults.watch(FaultCause.DISK_FULL, space::problem);
+    faults.watch(FaultCause.DISK_SLOW, () -> latency.detail(FaultCause.DISK_SLOW));
+    faults.watch(FaultCause.DISK_HUNG, () -> latency.detail(FaultCause.DISK_HUNG));
+  }
+
+  /**
+   * Starts the checks. The directory of the logs must exist.
+   *
+   * @param upkeep runner of tasks that must not block, also used for the detectors of faults
+   * @param reclaim frees disk space; must not block
+   */
+  void start(PeriodicTasks tasks, PeriodicTasks upkeep, Runnable reclaim) {
+    // Platform threads, because a virtual one would hold its carrier while the disk hangs.
+    tasks
+        .group(Thread.ofPlatform().daemon().name("disk-probe"))
+        .every("disk-probe", DiskLatency.WRITE_INTERVAL, this::probe);
+    tasks
+        .group(Thread.ofPlatform().daemon().name("disk-space"))
+        .every("disk-space", DiskSpaceMonitor.CHECK_INTERVAL, space::check);
+    upkeep.every("disk-latency", DiskLatency.SAMPLE_INTERVAL, this::sample);
+    upkeep.every(
+        "disk-reclaim",
+        RECLAIM_INTERVAL,
+        () -> {
+          if (space.full()) {
+            reclaim.run();
+          }
+        });
+  }
+
+  /** Writes as a commit does: it overwrites a part of a file, and syncs only the data. */
+  private void probe() throws IOException {
+    latency.onWriteStarted();
+    try (FileChannel file =
+        FileChannel.open(probeFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      file.write(ByteBuffer.allocate(Long.BYTES).putLong(System.nanoTime()).flip(), 0);
+      file.force(false);
+    }
+    latency.onWritten();
+  }
+
+  private void sample() {
+    Set<String> nodes = members.addresses().keySet();
+    List<HealthReport> others =
+        nodes.stream()
+            .filter(node -> !node.equals(self))
+            .flatMap(node -> reports.of(node).stream())
+            .toList();
+    latency.sample(nodes.size(), others);
+  }
+
+  /** Returns a report of this node with the wait of its disk. */
+  HealthReport addTo(HealthReport report) {
+    return report.toBuilder().setDiskWaitPercent(latency.waitPercent()).build();
+  }
+
+  /** Returns why a shard that this node leads must store no mail; empty if it may. */
+  Optional<String> lackOfSpace(String group) {
+    List<String> replicas =
+        members.addresses().keySet().stream()
+            .filter(node -> members.list().hasReplica(node, group))
+            .toList();
+    return lackOfSpace(
+        replicas,
+        node -> node.equals(self) ? space.full() : reports.has(node, FaultCause.DISK_FULL),
+        node -> node.equals(self) || reports.of(node).isPresent());
+  }
+
+  /**
+   * Returns why no mail may be stored on these replicas. A nearly full replica still gets all mail,
+   * and stops when its disk is full. That is harmless only if a majority remains without it.
+   */
+  static Optional<String> lackOfSpace(
+      List<String> replicas, Predicate<String> isFull, Predicate<String> answers) {
+    List<String> full = replicas.stream().filter(isFull).sorted().toList();
+    if (full.isEmpty()
+        || replicas.stream().filter(answers.and(isFull.negate())).count() > replicas.size() / 2) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "no majority of the nodes has enough disk space; free disk space on "
+            + String.join(", ", full)
+            + ", or lower queue.minFreeBytes");
+  }
+}

@@ -1,0 +1,275 @@
+package io.mailraft.system.fault;
+
+import static io.mailraft.system.cluster.ClusterRun.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.client.UnreachableException;
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
+import io.mailraft.system.cluster.NodeDisks;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.torture.faults.SyscallFault;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Disks that hang, are slow or are nearly full, with the default timeouts (I14). */
+@Tag("long")
+class SickDiskTest {
+  private static final String SYNC_CALLS = "fsync,fdatasync";
+
+  @TempDir Path directory;
+
+  /** Whether the sink defers all mail. */
+  private final AtomicBoolean defers = new AtomicBoolean();
+
+  private int messages;
+  private long faultNanos;
+
+  private ClusterRun start(String name, int nodes, NodeDisks disks) throws Exception {
+    return ClusterRun.start(
+        name,
+        nodes,
+        point ->
+            defers.get() && point.stage() == SessionStage.RCPT
+                ? SinkAction.reply("451 4.3.2 Not now")
+                : SinkAction.PROCEED,
+        options ->
+            options.withEnvironments(disks.environments()).withSettings(ClusterRun.QUICK_RETRY));
+  }
+
+  @Test
+  void i14_mail_flows_while_the_disk_of_the_leader_or_of_a_follower_hangs() throws Exception {
+    try (NodeDisks disks = NodeDisks.create(directory, 3);
+        ClusterRun run = start("hung-disk", 3, disks)) {
+      NodeProcess leader = run.leader();
+      // Mail that the leader has claimed, or would claim.
+      defers.set(true);
+      acceptOn(run, run.cluster.nodes());
+      hang(run, disks, leader, "hung leader");
+      hang(run, disks, run.follower(), "hung follower");
+      run.settle();
+      run.assertReplicasEqual();
+    }
+  }
+
+  private void hang(ClusterRun run, NodeDisks disks, NodeProcess sick, String name)
+      throws Exception {
+    beginFault(run, sick);
+    disks.of(sick).freeze();
+    try {
+      defers.set(false);
+      assertOthersWork(run, sick, "disk-hung", name);
+      assertRefused(run, sick, 451);
+      run.awaitLeaseExpiry(others(run, sick).getFirst(), sick);
+    } finally {
+      disks.of(sick).thaw();
+    }
+    awaitRecovery(run, sick, name);
+  }
+
+  @Test
+  void i14_work_leaves_a_slow_disk_unless_all_disks_are_slow() throws Exception {
+    assumeTrue(SyscallFault.unavailable().isEmpty(), "needs strace");
+    try (ClusterRun run = ClusterRun.start("slow-disks", 3)) {
+      List<NodeProcess> nodes = run.cluster.nodes();
+      NodeProcess leader = run.leader();
+      beginFault(run, leader);
+      try (SyscallFault _ = slow(leader, 3000)) {
+        assertOthersWork(run, leader, "disk-slow", "slow leader");
+        run.awaitLeaseExpiry(others(run, leader).getFirst(), leader);
+      }
+      awaitRecovery(run, leader, "slow leader");
+
+      Map<String, Long> terms = terms(run);
+      try (SyscallFault first = slow(nodes.get(0), 800);
+          SyscallFault _ = slow(nodes.get(1), 800);
+          SyscallFault _ = slow(nodes.get(2), 800)) {
+        // So many delayed calls take several times as long as the detection of a slow disk.
+        while (first.injected() < 60) {
+          acceptOn(run, nodes);
+          run.deliveryLedger.awaitAllArrived(TIMEOUT);
+          assertThat(status(run, leader).getNodesList())
+              .allSatisfy(node -> assertThat(node.getFaultsList()).isEmpty());
+        }
+        assertThat(terms(run)).isEqualTo(terms);
+      }
+      run.settle();
+      run.assertReplicasEqual();
+    }
+  }
+
+  private static SyscallFault slow(NodeProcess node, int millis) throws Exception {
+    return SyscallFault.slow(node.pid(), SYNC_CALLS, Duration.ofMillis(millis));
+  }
+
+  @Test
+  void i14_only_a_majority_of_nearly_full_disks_stops_the_other_nodes() throws Exception {
+    try (NodeDisks disks = NodeDisks.create(directory, 3);
+        ClusterRun run = start("nearly-full-disk", 3, disks)) {
+      NodeProcess sick = run.leader();
+      disks.of(sick).fill(200L << 20);
+      beginFault(run, sick);
+      assertOthersWork(run, sick, "disk-full", "nearly full leader");
+      assertRefused(run, sick, 452);
+
+      NodeProcess healthy = run.leader();
+      NodeProcess second =
+          others(run, sick).stream().filter(node -> node != healthy).findFirst().orElseThrow();
+      disks.of(second).fill(200L << 20);
+      awaitFaults(run, healthy, second, List.of("disk-full"));
+      assertRefused(run, healthy, 452);
+
+      disks.of(second).free();
+      disks.of(sick).free();
+      awaitRecovery(run, second, "nearly full follower");
+      awaitRecovery(run, sick, "nearly full leader");
+      run.settle();
+    }
+  }
+
+  @Test
+  void i14_a_node_accepts_mail_again_when_the_queue_that_filled_its_disk_has_drained()
+      throws Exception {
+    try (NodeDisks disks = NodeDisks.create(directory, 1);
+        ClusterRun run = start("drained-disk", 1, disks)) {
+      NodeProcess node = run.leader();
+      long freeBytes = disks.of(node).freeBytes();
+      defers.set(true);
+      fillQueue(run, node);
+      defers.set(false);
+      run.settle();
+      faultNanos = System.nanoTime();
+      run.cluster.awaitReady(node, TIMEOUT);
+      acceptOn(run, List.of(node));
+      print("drained queue", "accepts");
+      System.err.println("free bytes: " + disks.of(node).freeBytes() + " of " + freeBytes);
+      run.settle();
+    }
+  }
+
+  private void fillQueue(ClusterRun run, NodeProcess node) throws IOException {
+    try (SmtpClientSession session = run.session(node)) {
+      while (true) {
+        TestMessage message = TestMessage.of(71, messages++, 2 << 20, 1);
+        run.deliveryLedger.planned(message);
+        if (!(session.submit(message) instanceof SmtpClientSession.Submitted.Accepted)) {
+          return;
+        }
+        run.deliveryLedger.accepted(message, node.id(), Duration.ZERO);
+      }
+    }
+  }
+
+  private void beginFault(ClusterRun run, NodeProcess sick) {
+    run.deliveryLedger.pathFault(sick.id());
+    faultNanos = System.nanoTime();
+  }
+
+  /** Checks the promise of I14 while a fault lasts. */
+  private void assertOthersWork(ClusterRun run, NodeProcess sick, String cause, String name)
+      throws Exception {
+    List<NodeProcess> others = others(run, sick);
+    acceptOn(run, others);
+    print(name, "the others accept");
+    Await.until(
+        TIMEOUT,
+        "the others lead all groups",
+        () ->
+            status(run, others.getFirst()).getGroupsList().stream()
+                .map(GroupStatus::getLeader)
+                .noneMatch(leader -> leader.isEmpty() || leader.equals(sick.id())));
+    print(name, "the others lead");
+    run.deliveryLedger.awaitAllArrived(TIMEOUT);
+    print(name, "all mail has arrived");
+    awaitFaults(run, others.getFirst(), sick, List.of(cause));
+    assertThat(run.cluster.httpStatus(sick, "/readyz")).isEqualTo(503);
+    assertThat(run.cluster.httpStatus(sick, "/healthz")).isEqualTo(200);
+    for (NodeProcess other : others) {
+      run.cluster.awaitReady(other, TIMEOUT);
+    }
+    System.err.println(CommandResult.expect(0, others.getFirst(), "status"));
+  }
+
+  private void awaitRecovery(ClusterRun run, NodeProcess node, String name) throws Exception {
+    faultNanos = System.nanoTime();
+    for (NodeProcess observer : run.cluster.nodes()) {
+      awaitFaults(run, observer, node, List.of());
+    }
+    run.cluster.awaitReady(node, TIMEOUT);
+    Await.until(TIMEOUT, node.id() + " has a lease", () -> entry(run, node, node).getLive());
+    print(name, "healthy after the repair");
+    acceptOn(run, List.of(node));
+  }
+
+  private static void awaitFaults(
+      ClusterRun run, NodeProcess observer, NodeProcess node, List<String> causes)
+      throws Exception {
+    Await.until(
+        TIMEOUT,
+        node.id() + " has the faults " + causes,
+        () -> entry(run, observer, node).getFaultsList().equals(causes));
+  }
+
+  private static NodeStatus entry(ClusterRun run, NodeProcess observer, NodeProcess node) {
+    return status(run, observer).getNodesList().stream()
+        .filter(entry -> entry.getName().equals(node.id()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static StatusResponse status(ClusterRun run, NodeProcess node) {
+    try {
+      return run.cluster.status(node);
+    } catch (UnreachableException e) {
+      throw new AssertionError(node.id() + " does not answer", e);
+    }
+  }
+
+  private static Map<String, Long> terms(ClusterRun run) throws Exception {
+    return status(run, run.leader()).getGroupsList().stream()
+        .collect(Collectors.toMap(GroupStatus::getName, GroupStatus::getTerm));
+  }
+
+  private static List<NodeProcess> others(ClusterRun run, NodeProcess node) {
+    return run.cluster.nodes().stream().filter(other -> other != node).toList();
+  }
+
+  private void acceptOn(ClusterRun run, List<NodeProcess> nodes) throws IOException {
+    for (NodeProcess node : nodes) {
+      run.accepted(node, TestMessage.of(71, messages++, 1000, 1));
+    }
+  }
+
+  private void assertRefused(ClusterRun run, NodeProcess node, int code) throws IOException {
+    TestMessage message = TestMessage.of(71, messages++, 1000, 1);
+    run.deliveryLedger.planned(message);
+    try (SmtpClientSession session = run.session(node)) {
+      assertThat(session.submit(message))
+          .isInstanceOfSatisfying(
+              SmtpClientSession.Submitted.Refused.class,
+              refused -> assertThat(refused.reply().code()).isEqualTo(code));
+    }
+  }
+
+  private void print(String fault, String event) {
+    System.err.printf(
+        "%s: %s seconds=%.1f%n", fault, event, (System.nanoTime() - faultNanos) / 1e9);
+  }
+}
