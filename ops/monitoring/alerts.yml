@@ -20,7 +20,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} accepts no mail"
-          description: The node has no majority, a nearly full disk, or a replica that is far behind. Clients get a temporary error and try again.
+          description: The node has no majority, a nearly full, slow or hung disk, or a replica that is far behind. Clients get a temporary error and try again.
           remedy: Ask the node for the reason with "curl http://NODE:8080/readyz" or "mailraft status". Do not restart it because of this alert.
           runbook: docs/operate/alerts/not-ready.md
 
@@ -176,6 +176,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "commits of {{ $labels.group }} take {{ $value | humanizeDuration }}"
-          description: Clients wait for the commit of their message. A majority of the nodes has a slow disk, or the network between them is slow.
+          description: Clients wait for the commit of their message. The leader or a majority of the nodes has a slow disk, or the network between them is slow.
           remedy: Check the latency of the disks under the data directories, which need fast fsyncs (docs/operate/durability.md).
           runbook: docs/operate/alerts/commits-slow.md
