@@ -10,8 +10,8 @@
  * the queue, and {@link io.mailraft.queue.operation.MessageOperations} applies an {@link
  * io.mailraft.queue.model.Operation} to the deliveries of one message.
  *
- * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or have a slow disk,
- * and balances the shards. {@link io.mailraft.queue.operation.Drains} drains nodes.
+ * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or are sick, and
+ * balances the shards. {@link io.mailraft.queue.operation.Drains} drains nodes.
  *
  * <p>Subpackages:
  *

@@ -39,7 +39,7 @@ public final class NodeMetrics {
 
   /**
    * @param sites returns the status of a zone's sites
-   * @param dropped returns the number of message log lines that were dropped
+   * @param dropped returns the number of log lines that were dropped
    */
   public NodeMetrics(
       MeterRegistry registry,
@@ -54,7 +54,7 @@ public final class NodeMetrics {
     var _ = new RaftMetrics(registry, queue.health(), clock);
     MemoryMetrics.bind(registry, queue.health());
     FunctionCounter.builder("mailraft.log.dropped", registry, ignored -> dropped.getAsLong())
-        .description("message log lines that were dropped because the log queue was full")
+        .description("log lines that were dropped because the log queue was full")
         .register(registry);
     Gauge.builder("mailraft.queue.ready", queue, q -> q.notReadyReason().isEmpty() ? 1 : 0)
         .description("1 while mail can be accepted")

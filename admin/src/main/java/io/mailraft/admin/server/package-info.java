@@ -12,7 +12,7 @@
  * <h2>Invariants</h2>
  *
  * {@code /readyz} returns 200 only while the node can accept mail: it has joined the cluster, every
- * group has a known leader, and the disk is not full.
+ * group has a known leader, and the disk is not full, slow or hung.
  *
  * <h2>Threads</h2>
  *

@@ -3,6 +3,7 @@ package io.mailraft.queue.health;
 import io.mailraft.api.link.HealthReport;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.stream.Stream;
 
 /** Work that a node leaves to other nodes while it has a fault. Later constants include more. */
 public enum Handover {
@@ -16,10 +17,10 @@ public enum Handover {
 
   /** Returns the most that a fault in a report requires. */
   public static Handover of(HealthReport report) {
-    return Arrays.stream(FaultCause.values())
-        .filter(cause -> cause.isIn(report))
-        .map(FaultCause::handover)
-        .max(Comparator.naturalOrder())
-        .orElse(NOTHING);
+    return of(Arrays.stream(FaultCause.values()).filter(cause -> cause.isIn(report)));
+  }
+
+  static Handover of(Stream<FaultCause> causes) {
+    return causes.map(FaultCause::handover).max(Comparator.naturalOrder()).orElse(NOTHING);
   }
 }

@@ -1,6 +1,11 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.api.link.HealthReport;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.queue.control.Assignments;
+import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.control.NodeDrain;
+import io.mailraft.queue.control.NodeDrains;
 import io.mailraft.queue.health.DiskLatency;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.HealthReports;
@@ -13,7 +18,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -25,12 +32,21 @@ import java.util.function.Predicate;
 final class DiskHealth {
   private static final Duration RECLAIM_INTERVAL = Duration.ofSeconds(5);
 
+  /**
+   * Checks of a nearly full disk after which its node gives up its claims. By then the node has
+   * freed what it can, and disks that fill up together are all nearly full.
+   */
+  private static final int FULL_CHECKS = 10;
+
   private final String self;
   private final Path probeFile;
   private final DiskSpaceMonitor space;
   private final CurrentMembers members;
   private final HealthReports reports;
   private final DiskLatency latency = new DiskLatency();
+
+  /** Used only by the thread that calls {@link #leavesClaims}. */
+  private int fullChecks;
 
   /**
    * @param directory directory of the logs
@@ -102,6 +118,36 @@ final class DiskHealth {
   /** Returns a report of this node with the wait of its disk. */
   HealthReport addTo(HealthReport report) {
     return report.toBuilder().setDiskWaitPercent(latency.waitPercent()).build();
+  }
+
+  /**
+   * Returns whether this node should let its lease expire because its disk is nearly full. It does
+   * so only if healthy nodes serve all zones, because only deliveries can free the space. Called
+   * once per {@link HealthReports#INTERVAL}.
+   */
+  boolean leavesClaims(ClusterState state, Optional<ClusterDocumentSettings> settings) {
+    fullChecks = space.full() ? Math.min(FULL_CHECKS, fullChecks + 1) : 0;
+    return fullChecks == FULL_CHECKS
+        && settings.isPresent()
+        && areAllZonesServed(state, settings.get(), this::isOtherHealthyNode);
+  }
+
+  private boolean isOtherHealthyNode(String node) {
+    return !node.equals(self)
+        && reports.of(node).filter(report -> report.getFaultsCount() == 0).isPresent();
+  }
+
+  /** Returns whether these nodes alone could serve each zone that is not suspended. */
+  private static boolean areAllZonesServed(
+      ClusterState state, ClusterDocumentSettings settings, Predicate<String> nodes) {
+    Map<String, NodeDrain> drains = new HashMap<>(state.drains());
+    state.nodes().keySet().stream()
+        .filter(nodes.negate())
+        .forEach(node -> drains.put(node, new NodeDrain("", "", 0, 0)));
+    return state.nodes().keySet().stream().anyMatch(nodes)
+        && Assignments.of(state.with(new NodeDrains(drains)), settings).zones().entrySet().stream()
+            .filter(zone -> !state.targets().zones().contains(zone.getKey()))
+            .noneMatch(zone -> zone.getValue().isEmpty());
   }
 
   /** Returns why a shard that this node leads must store no mail; empty if it may. */

@@ -89,14 +89,14 @@ final class LeadershipPlacement {
    */
   enum Rank {
     HEALTHY,
-    IMPAIRED,
+    SICK,
     DRAINING,
     UNFIT;
 
     static Rank of(Handover handover, boolean drains) {
       return switch (handover) {
         case NOTHING -> drains ? DRAINING : HEALTHY;
-        case LEADERSHIP -> drains ? DRAINING : IMPAIRED;
+        case LEADERSHIP -> drains ? DRAINING : SICK;
         case ALL_WORK -> UNFIT;
       };
     }

@@ -129,6 +129,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final TrafficHistory traffic;
   private final NodeFaults faults;
   private final DiskHealth diskHealth;
+  private final CurrentSettings document;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
   /** Groups of the shards. The list can grow. */
@@ -157,7 +158,7 @@ public final class NodeReplicas implements AutoCloseable {
     this.control = control;
     this.traffic = traffic;
     faults = new NodeFaults(clock);
-    CurrentSettings document = assignments::settings;
+    document = assignments::settings;
     this.tasks = parentTasks.group();
     factory =
         new ShardFactory(
@@ -554,7 +555,8 @@ public final class NodeReplicas implements AutoCloseable {
         HealthReports.INTERVAL,
         () -> {
           faults.check();
-          pauseLease.accept(faults.handover() == Handover.ALL_WORK);
+          boolean lacksSpace = diskHealth.leavesClaims(control.current(), document.get());
+          pauseLease.accept(lacksSpace || faults.handover() == Handover.ALL_WORK);
         });
     upkeep.every(
         "health-reports",

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.store.AppliedPosition;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,6 +98,29 @@ class ThreeNodesTest {
       cluster.host(leader).transferLeadership(Duration.ofSeconds(5), Set.of());
       TestCluster.await("another leader", () -> !cluster.leader().equals(leader));
       assertThat(cluster.group(leader).leading()).isFalse();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void i14_a_leader_is_replaced_at_its_request_while_a_blocked_write_holds_its_lock()
+      throws Exception {
+    try (TestCluster cluster = TestCluster.of(directory, 3).startAll()) {
+      cluster.propose(TestCluster.token(1));
+      cluster.settle();
+      String leader = cluster.leader();
+      String follower = cluster.follower();
+      synchronized (((GroupReplica) cluster.group(leader)).division().orElseThrow()) {
+        cluster.host(leader).requestElection(TestCluster.GROUP, follower);
+        TestCluster.await(
+            "another leader",
+            () ->
+                cluster.running().stream()
+                    .anyMatch(node -> !node.equals(leader) && cluster.group(node).leading()));
+      }
+      TestCluster.await("the old leader follows", () -> !cluster.group(leader).leading());
+      cluster.propose(TestCluster.token(2));
+      cluster.settle();
     }
   }
 

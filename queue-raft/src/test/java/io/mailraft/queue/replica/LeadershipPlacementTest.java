@@ -66,9 +66,9 @@ class LeadershipPlacementTest {
 
   @Test
   void i14_a_group_leaves_a_node_for_the_best_rank() {
-    assertThat(leaving(Rank.UNFIT, Rank.IMPAIRED, Rank.HEALTHY))
+    assertThat(leaving(Rank.UNFIT, Rank.SICK, Rank.HEALTHY))
         .containsExactly(new Transfer(0, List.of("n3")));
-    assertThat(leaving(Rank.DRAINING, Rank.IMPAIRED, Rank.UNFIT))
+    assertThat(leaving(Rank.DRAINING, Rank.SICK, Rank.UNFIT))
         .containsExactly(new Transfer(0, List.of("n2")));
     assertThat(leaving(Rank.UNFIT, Rank.UNFIT, Rank.DRAINING))
         .containsExactly(new Transfer(0, List.of("n3")));

@@ -4,22 +4,25 @@ import static io.mailraft.system.cluster.ClusterRun.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.collect.Maps;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
 import io.mailraft.torture.faults.SyscallFault;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,22 +45,39 @@ class SickDiskTest {
   private int messages;
   private long faultNanos;
 
-  private ClusterRun start(String name, int nodes, NodeDisks disks) throws Exception {
+  private ClusterRun start(String name, Map<String, NodeEnvironment> environments)
+      throws Exception {
     return ClusterRun.start(
         name,
-        nodes,
+        environments.size(),
         point ->
             defers.get() && point.stage() == SessionStage.RCPT
                 ? SinkAction.reply("451 4.3.2 Not now")
                 : SinkAction.PROCEED,
         options ->
-            options.withEnvironments(disks.environments()).withSettings(ClusterRun.QUICK_RETRY));
+            options
+                .withEnvironments(environments)
+                .withSettings(ClusterRun.QUICK_RETRY + "queue: { minFreeBytes: 64MiB }\n"));
+  }
+
+  /** Lets each node write its standard error to a file beside its data directory. */
+  private static Map<String, NodeEnvironment> withLogOnDisk(Map<String, NodeEnvironment> nodes) {
+    return Map.copyOf(
+        Maps.transformValues(
+            nodes,
+            node -> {
+              String log = node.dataDirectory().orElseThrow() + ".log";
+              return node.withNetwork(
+                  List.of("sh", "-c", "exec \"$@\" 2>>\"$0\"", log),
+                  node.address(),
+                  node.loopback());
+            }));
   }
 
   @Test
   void i14_mail_flows_while_the_disk_of_the_leader_or_of_a_follower_hangs() throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 3);
-        ClusterRun run = start("hung-disk", 3, disks)) {
+        ClusterRun run = start("hung-disk", withLogOnDisk(disks.environments()))) {
       NodeProcess leader = run.leader();
       // Mail that the leader has claimed, or would claim.
       defers.set(true);
@@ -77,9 +97,18 @@ class SickDiskTest {
       defers.set(false);
       assertOthersWork(run, sick, "disk-hung", name);
       assertRefused(run, sick, 451);
-      run.awaitLeaseExpiry(others(run, sick).getFirst(), sick);
+      // So much mail that the queues of the node's log are full.
+      for (int i = 0; i < 40; i++) {
+        run.accepted(others(run, sick).getFirst(), TestMessage.of(71, messages++, 2 << 20, 1));
+      }
+      run.deliveryLedger.awaitAllArrived(TIMEOUT);
+      awaitFaults(run, others(run, sick).getFirst(), sick, List.of("disk-hung"));
     } finally {
       disks.of(sick).thaw();
+      Files.copy(
+          Path.of(sick.dataDirectory() + ".log"),
+          sick.errorLog(),
+          StandardCopyOption.REPLACE_EXISTING);
     }
     awaitRecovery(run, sick, name);
   }
@@ -93,7 +122,6 @@ class SickDiskTest {
       beginFault(run, leader);
       try (SyscallFault _ = slow(leader, 3000)) {
         assertOthersWork(run, leader, "disk-slow", "slow leader");
-        run.awaitLeaseExpiry(others(run, leader).getFirst(), leader);
       }
       awaitRecovery(run, leader, "slow leader");
 
@@ -122,9 +150,9 @@ class SickDiskTest {
   @Test
   void i14_only_a_majority_of_nearly_full_disks_stops_the_other_nodes() throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 3);
-        ClusterRun run = start("nearly-full-disk", 3, disks)) {
+        ClusterRun run = start("nearly-full-disk", disks.environments())) {
       NodeProcess sick = run.leader();
-      disks.of(sick).fill(200L << 20);
+      disks.of(sick).fill(40L << 20);
       beginFault(run, sick);
       assertOthersWork(run, sick, "disk-full", "nearly full leader");
       assertRefused(run, sick, 452);
@@ -132,7 +160,7 @@ class SickDiskTest {
       NodeProcess healthy = run.leader();
       NodeProcess second =
           others(run, sick).stream().filter(node -> node != healthy).findFirst().orElseThrow();
-      disks.of(second).fill(200L << 20);
+      disks.of(second).fill(40L << 20);
       awaitFaults(run, healthy, second, List.of("disk-full"));
       assertRefused(run, healthy, 452);
 
@@ -148,18 +176,17 @@ class SickDiskTest {
   void i14_a_node_accepts_mail_again_when_the_queue_that_filled_its_disk_has_drained()
       throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 1);
-        ClusterRun run = start("drained-disk", 1, disks)) {
+        ClusterRun run = start("drained-disk", disks.environments())) {
       NodeProcess node = run.leader();
-      long freeBytes = disks.of(node).freeBytes();
+      disks.of(node).fill(160L << 20);
       defers.set(true);
       fillQueue(run, node);
       defers.set(false);
-      run.settle();
       faultNanos = System.nanoTime();
+      run.settle();
       run.cluster.awaitReady(node, TIMEOUT);
       acceptOn(run, List.of(node));
       print("drained queue", "accepts");
-      System.err.println("free bytes: " + disks.of(node).freeBytes() + " of " + freeBytes);
       run.settle();
     }
   }
@@ -204,7 +231,11 @@ class SickDiskTest {
     for (NodeProcess other : others) {
       run.cluster.awaitReady(other, TIMEOUT);
     }
-    System.err.println(CommandResult.expect(0, others.getFirst(), "status"));
+    run.awaitLeaseExpiry(others.getFirst(), sick);
+    print(name, "the lease has expired");
+    // The first mail may have been accepted before the fault had any effect.
+    acceptOn(run, others);
+    run.deliveryLedger.awaitAllArrived(TIMEOUT);
   }
 
   private void awaitRecovery(ClusterRun run, NodeProcess node, String name) throws Exception {

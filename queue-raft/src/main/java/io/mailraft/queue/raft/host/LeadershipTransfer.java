@@ -108,6 +108,11 @@ final class LeadershipTransfer {
         LOG.info("leadership transferred node={} group={}", node, replica.name());
         return true;
       }
+      if (!division.getInfo().isLeader()) {
+        // A node whose disk is slow or hangs learns late who its successor is.
+        LOG.info("leadership given up group={}", replica.name());
+        return true;
+      }
       logFailure(replica, reply.getException());
     } catch (IOException e) {
       logFailure(replica, e);
