@@ -894,6 +894,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return replicas
         .availability()
         .notReadyReason(replicas.shardsForMail().size())
+        .or(health()::unreachableLeader)
         .or(health()::laggingReplica);
   }
 

@@ -9,6 +9,9 @@ public enum FaultCause {
       "check the firewall, the routes and the source addresses of that machine", Handover.NOTHING),
   NO_DNS(
       "check the name servers of that machine (dns.servers), and its firewall", Handover.NOTHING),
+  LINK_CUT(
+      "check the network and the firewalls between the Raft ports of these nodes",
+      Handover.ALL_LEADERSHIP),
   STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
   PROXY_FAILED(
       "repair the proxy, or the network or login between the node and the proxy", Handover.NOTHING),

@@ -12,6 +12,9 @@ public enum Handover {
   /** The node leads no group that a node without such a fault can lead. */
   LEADERSHIP,
 
+  /** Not all nodes can follow this node, so even a draining node is a better leader. */
+  ALL_LEADERSHIP,
+
   /** In addition, the node lets its lease expire, so that other nodes get its claims. */
   ALL_WORK;
 

@@ -35,6 +35,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +51,9 @@ public final class PeerClient implements PeerService, AutoCloseable {
   public static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
   private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(2);
+
+  /** TCP repeats a lost SYN at growing intervals, so a new attempt finds a repaired link sooner. */
+  private static final int CONNECT_TIMEOUT_MILLIS = 4_000;
 
   private final String self;
   private final String cluster;
@@ -79,6 +83,7 @@ public final class PeerClient implements PeerService, AutoCloseable {
     this.address = address;
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(address.host(), address.port())
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .maxInboundMessageSize(PeerProtocol.FRAME_BYTES_MAX)
             // Without keep-alive, callers would wait permanently for a frozen peer.
             .keepAliveTime(KEEP_ALIVE.toSeconds(), TimeUnit.SECONDS)

@@ -34,6 +34,9 @@ final class LeadershipPlacement {
   /** Time without an attempt after one that failed. */
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
+  /** The same if other nodes cannot work while this node leads. */
+  private static final Duration URGENT_PAUSE = Duration.ofSeconds(2);
+
   /**
    * Time without any change of a leader or a rank before shards are balanced, so that failures
    * settle first.
@@ -91,12 +94,14 @@ final class LeadershipPlacement {
     HEALTHY,
     SICK,
     DRAINING,
+    PARTLY_CONNECTED,
     UNFIT;
 
     static Rank of(Handover handover, boolean drains) {
       return switch (handover) {
         case NOTHING -> drains ? DRAINING : HEALTHY;
         case LEADERSHIP -> drains ? DRAINING : SICK;
+        case ALL_LEADERSHIP -> PARTLY_CONNECTED;
         case ALL_WORK -> UNFIT;
       };
     }
@@ -148,7 +153,8 @@ final class LeadershipPlacement {
     if (!transfers.isEmpty()
         && now - pausedUntilNanos >= 0
         && transferring.compareAndSet(false, true)) {
-      startThread(() -> transfer(transfers, committedBefore));
+      Duration pause = own == Rank.PARTLY_CONNECTED ? URGENT_PAUSE : PAUSE;
+      startThread(() -> transfer(transfers, committedBefore, pause));
     }
   }
 
@@ -267,15 +273,16 @@ final class LeadershipPlacement {
 
   /**
    * @param committed index of each group that a new leader must have committed
+   * @param pause time without another attempt if a transfer fails
    */
-  private void transfer(List<Transfer> transfers, List<Long> committed) {
+  private void transfer(List<Transfer> transfers, List<Long> committed, Duration pause) {
     try {
       for (Transfer transfer : transfers) {
         String group = groups.get(transfer.group()).name();
         long index = transfer.group() < committed.size() ? committed.get(transfer.group()) : -1;
         Optional<String> next = host.upToDate(group, transfer.candidates(), index);
         if (next.isPresent() && !host.transferLeadership(group, next.get(), TRANSFER_TIMEOUT)) {
-          pausedUntilNanos = System.nanoTime() + PAUSE.toNanos();
+          pausedUntilNanos = System.nanoTime() + pause.toNanos();
           return;
         }
       }

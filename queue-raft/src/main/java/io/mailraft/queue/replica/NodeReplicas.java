@@ -21,6 +21,8 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
 import io.mailraft.queue.grants.SlotSpacing;
+import io.mailraft.queue.health.CutLinks;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
@@ -130,6 +132,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final NodeFaults faults;
   private final DiskHealth diskHealth;
   private final CurrentSettings document;
+  private final CutLinks cutLinks;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
   /** Groups of the shards. The list can grow. */
@@ -180,6 +183,8 @@ public final class NodeReplicas implements AutoCloseable {
             parentTasks);
     members = members(settings);
     diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);
+    cutLinks = new CutLinks(self, () -> members.addresses().keySet(), reports, System::nanoTime);
+    faults.watch(FaultCause.LINK_CUT, cutLinks::check);
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
     shardsForMail.addAll(shards);
     List<GroupSpec> specs = specs(control, shards);
@@ -543,7 +548,12 @@ public final class NodeReplicas implements AutoCloseable {
    * @throws IOException if its port cannot be used
    */
   public void start(NodeRequests requests, Consumer<Boolean> pauseLease) throws IOException {
-    own.serve(requests.withHealth(() -> diskHealth.addTo(faults.report())));
+    own.serve(
+        requests.withHealth(
+            () ->
+                diskHealth.addTo(faults.report()).toBuilder()
+                    .putAllReaches(cutLinks.reaches())
+                    .build()));
     leases.start(tasks);
     upgrade.start();
     // A platform thread, because a node whose virtual threads are stalled must transfer its
@@ -578,6 +588,10 @@ public final class NodeReplicas implements AutoCloseable {
         ? CompletableFuture.failedFuture(new IllegalStateException("no client of node " + node))
         : peer.ask(NodeQuestion.newBuilder().setHealth(HealthQuestion.getDefaultInstance()).build())
             .thenApply(NodeAnswer::getHealth);
+  }
+
+  CutLinks cutLinks() {
+    return cutLinks;
   }
 
   NodeFaults faults() {

@@ -3,6 +3,7 @@ package io.mailraft.queue.replica;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.raft.GroupMetrics;
+import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.shard.Shard;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 
 /**
  * Health of this node's replicas, for metrics and the readiness check. Thread-safe. {@link #groups}
@@ -43,6 +45,20 @@ public final class ReplicaHealth {
     return replicas.availability().out().stream()
         .map(shard -> replicas.shardGroups().get(shard).name())
         .toList();
+  }
+
+  /**
+   * Returns why this node is not ready, if cut links separate it from the leader of the control
+   * group, or from those of all shards. Raft does not notice that if these leaders can still call
+   * this node.
+   */
+  public Optional<String> unreachableLeader() {
+    Predicate<RaftGroupHandle> isCutOff =
+        group -> group.leader().filter(replicas.cutLinks()::isCut).isPresent();
+    return isCutOff.test(replicas.groups().getFirst())
+            || replicas.shardGroups().stream().allMatch(isCutOff)
+        ? Optional.of("the link to the leader is cut")
+        : Optional.empty();
   }
 
   /** Returns the faults of this node. */
