@@ -154,6 +154,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .setHttp(entry.addresses().getHttp())
                 .addAllSmtp(entry.addresses().getSmtpList())
                 .addAllSources(entry.addresses().getSourcesList())
+                .addAllAbsentSources(entry.addresses().getAbsentSourcesList())
                 .setVersion(entry.addresses().getVersion()));
     queue.health().reports().faults(id).forEach(fault -> node.addFaults(fault.getCause()));
     return node.setLive(leased && !unknown).setUnknown(unknown);

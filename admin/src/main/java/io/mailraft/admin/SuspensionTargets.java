@@ -112,9 +112,11 @@ final class SuspensionTargets {
                       cluster.get().nodes().values().stream()
                           .flatMap(
                               node ->
-                                  Stream.concat(
-                                      Stream.of(node.name()),
-                                      node.addresses().getSourcesList().stream())))
+                                  Stream.of(
+                                          List.of(node.name()),
+                                          node.addresses().getSourcesList(),
+                                          node.addresses().getAbsentSourcesList())
+                                      .flatMap(List::stream)))
                   .toList();
           case DOMAIN, SITE, ACCOUNT -> List.of(target.name());
         };

@@ -27,7 +27,6 @@ import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.engine.QueueConnection;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.reply.ShippedRules;
-import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.delivery.tls.Authorities;
 import io.mailraft.feedback.FeedbackModule;
 import io.mailraft.feedback.report.EnvelopeSenders;
@@ -40,6 +39,7 @@ import io.mailraft.node.adapter.QueueDeliveryAdapter;
 import io.mailraft.node.adapter.ReachabilityAdapter;
 import io.mailraft.node.adapter.RefusalAdapter;
 import io.mailraft.node.adapter.ReplicatedStsPolicies;
+import io.mailraft.node.adapter.SourceAddressWatcher;
 import io.mailraft.node.adapter.ZoneAdapter;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.policy.NodeContext;
@@ -62,7 +62,6 @@ import io.mailraft.security.dkim.DkimKeySelector;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -120,6 +119,7 @@ public final class Node implements AutoCloseable {
   private final MessageSubmission uploads;
   private final NodeMetrics nodeMetrics;
   private final ClusterLog clusterLog;
+  private final SourceAddressWatcher sourceAddresses;
   private final SettingsFollower settings;
   private final ProgressWatchdog watchdog;
   private final ConnectionShedder shedder;
@@ -190,6 +190,14 @@ public final class Node implements AutoCloseable {
         new IngressModule(context, policy, uploads, nodeMetrics::smtp, admin.audit()::add);
     feedback.addReportListener(ingress, metered);
 
+    this.sourceAddresses =
+        new SourceAddressWatcher(
+            context.node(),
+            listeners(config),
+            config.node().addresses(),
+            sink.isPresent(),
+            queue,
+            delivery);
     this.settings = new SettingsFollower(loaded.settings(), queue, background, this::change);
     this.watchdog =
         new ProgressWatchdog(
@@ -247,17 +255,13 @@ public final class Node implements AutoCloseable {
         config.cluster(),
         config.queue(),
         config.delivery().receivers(),
-        addresses(config, config.node().addresses()),
+        listeners(config),
         config.documentYaml());
   }
 
-  /**
-   * @param local the configured addresses; if there are none, the system chooses
-   */
-  private static NodeAddresses addresses(MailraftConfig config, List<InetAddress> local) {
-    List<InetAddress> sources = local.isEmpty() ? SystemSource.defaults() : local;
+  /** Returns what the node announces, without its sources. */
+  private static NodeAddresses listeners(MailraftConfig config) {
     return NodeAddresses.newBuilder()
-        .addAllSources(sources.stream().map(InetAddress::getHostAddress).toList())
         .setAdmin(config.admin().listen().toString())
         .setHttp(config.http().listen().toString())
         .addAllSmtp(config.smtp().stream().map(listener -> listener.listen().toString()).toList())
@@ -277,6 +281,7 @@ public final class Node implements AutoCloseable {
     delivery.dns().logDnssec();
     // Without connections to other nodes, the start does not end.
     security.joins().certificateNotice().ifPresent(LOG::warn);
+    sourceAddresses.start(background);
     queue.start(
         claimed -> claimPath.accept(adapter.claims(claimed)),
         new ZoneAdapter(config.node().id(), sink, queue, delivery, work, this::applyAssignment));
@@ -410,24 +415,16 @@ public final class Node implements AutoCloseable {
   /** Applies the new value of a setting, and returns true, unless the setting needs a restart. */
   private boolean change(String key, MailraftConfig next) {
     return switch (key) {
-      case "node.addresses" -> changeAddresses(next.node().addresses());
+      case "node.addresses" -> {
+        sourceAddresses.configure(next.node().addresses());
+        yield true;
+      }
       case "log.level", "log.messages" -> {
         logs.changeLevels(next.log());
         yield true;
       }
       default -> ingress.change(key, next.smtp());
     };
-  }
-
-  /** Changes the addresses, and returns true, unless this node has not joined the cluster yet. */
-  private boolean changeAddresses(List<InetAddress> sources) {
-    if (!queue.announce(addresses(config, sources))) {
-      return false;
-    }
-    if (sink.isEmpty()) {
-      delivery.localAddresses(sources);
-    }
-    return true;
   }
 
   /**

@@ -50,7 +50,7 @@ final class SettingsFollower {
         "settings",
         sources::watched,
         () -> {
-          queue.joined().join(); // Addresses cannot be announced earlier.
+          queue.joined().join(); // The parts of the node are still starting.
           try {
             apply(ConfigLoader.load(sources));
           } catch (ConfigException e) {

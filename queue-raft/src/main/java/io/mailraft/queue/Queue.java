@@ -387,17 +387,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     var _ = ids.thenRun(() -> documents.seed(settings.documentSeed(), settings.node().id()));
   }
 
-  /**
-   * Announces other addresses of this node to the cluster while the node runs.
-   *
-   * @return false if this node has not joined the cluster yet
-   */
-  public boolean announce(NodeAddresses addresses) {
-    if (!joined().isDone()) {
-      return false;
-    }
+  /** Announces other addresses of this node to the cluster, now or when the node joins. */
+  public void announce(NodeAddresses addresses) {
     lease.announce(RecordCompatibility.withLevel(addresses));
-    return true;
   }
 
   /** Returns a future that completes when this node has joined the cluster and can accept mail. */

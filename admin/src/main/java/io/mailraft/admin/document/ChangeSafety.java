@@ -10,6 +10,7 @@ import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,28 +127,49 @@ final class ChangeSafety {
   /**
    * Returns one line for each pool with addresses that no node has, live or not, or with unknown
    * nodes. The other sources of the pool send all of its mail, so nobody would notice a typing
-   * error.
+   * error. A further line names addresses that nodes list, but that no live node has.
    */
   static List<String> unowned(ClusterDocumentSettings settings, ClusterState cluster) {
     Set<String> owned =
         cluster.nodes().values().stream()
             .flatMap(node -> node.addresses().getSourcesList().stream())
             .collect(Collectors.toSet());
+    Set<String> absent = absentEverywhere(cluster);
     List<String> problems = unknownNodes(settings, cluster);
     for (ZoneConfig zone : settings.zones().values()) {
       List<String> missing =
           zone.pool().sources().stream()
               .filter(source -> !source.isNode() && source.proxy().isEmpty())
               .map(PoolSource::id)
-              .filter(address -> !owned.contains(address))
+              .filter(address -> !owned.contains(address) && !absent.contains(address))
               .toList();
       if (!missing.isEmpty()) {
         problems.add(
             "no node has %s of the pool of zone %s; correct the pool, or node.addresses of a node"
                 .formatted(named(missing), zone.name()));
       }
+      List<String> awaited =
+          zone.pool().sources().stream().map(PoolSource::id).filter(absent::contains).toList();
+      if (!awaited.isEmpty()) {
+        problems.add(
+            "the machine of no live node has %s of the pool of zone %s; add the address to a machine"
+                .formatted(named(awaited), zone.name()));
+      }
     }
     return problems;
+  }
+
+  /** Returns the addresses of {@code node.addresses} that no live node has on its machine. */
+  private static Set<String> absentEverywhere(ClusterState cluster) {
+    Set<String> absent = new HashSet<>();
+    cluster
+        .nodes()
+        .values()
+        .forEach(node -> absent.addAll(node.addresses().getAbsentSourcesList()));
+    cluster.nodes().values().stream()
+        .filter(NodeRecord::live)
+        .forEach(node -> node.addresses().getSourcesList().forEach(absent::remove));
+    return absent;
   }
 
   private static String reason(ZoneConfig zone, ClusterState cluster) {
@@ -184,7 +206,11 @@ final class ChangeSafety {
         sources.stream()
             .filter(source -> cluster.targets().find(Kind.SOURCE, source).isPresent())
             .toList();
+    List<String> absent = sources.stream().filter(absentEverywhere(cluster)::contains).toList();
     List<String> remedies = new ArrayList<>();
+    if (!absent.isEmpty()) {
+      remedies.add("add " + named(absent) + " to the machine of a node");
+    }
     if (!suspended.isEmpty()) {
       remedies.add("resume the suspended source " + named(suspended));
     }

@@ -113,9 +113,12 @@ public final class DeliveryEngine implements AutoCloseable {
 
   /**
    * Replaces the addresses that this node may send from ({@link DeliverySettings#localAddresses}).
+   *
+   * @param absent addresses that the machine lacks, including those of pools. Connections from them
+   *     end with the next call of {@link #zones}
    */
-  public void localAddresses(List<InetAddress> addresses) {
-    sources.replace(addresses);
+  public void localAddresses(List<InetAddress> addresses, Set<InetAddress> absent) {
+    sources.replace(addresses, absent);
   }
 
   /**

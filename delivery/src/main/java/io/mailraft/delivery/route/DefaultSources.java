@@ -1,8 +1,10 @@
 package io.mailraft.delivery.route;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.Channel;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,12 +30,13 @@ public final class DefaultSources {
   @GuardedBy("this")
   private Set<String> excluded = Set.of();
 
+  private volatile Set<InetAddress> absent = Set.of();
   private volatile Addresses addresses;
 
   /**
    * The addresses that can be used now. If two values are equal, connections can stay open.
    *
-   * @param usable configured addresses that are not excluded
+   * @param usable configured addresses that are neither absent nor excluded
    * @param systemChooses whether the system chooses the source of connections to other machines
    * @param excluded excluded addresses that the system could choose
    */
@@ -41,27 +44,38 @@ public final class DefaultSources {
 
   public DefaultSources(List<InetAddress> localAddresses) {
     this.local = localAddresses;
-    this.addresses = addresses(localAddresses, Set.of());
+    this.addresses = addresses(localAddresses, Set.of(), Set.of());
   }
 
-  /** Replaces the addresses of this node. Open connections stay open. */
-  public synchronized void replace(List<InetAddress> localAddresses) {
-    local = localAddresses;
-    addresses = addresses(local, excluded);
+  /** Replaces the addresses of this node, and the addresses that its machine lacks. */
+  public synchronized void replace(List<InetAddress> localAddresses, Set<InetAddress> lacking) {
+    if (!local.equals(localAddresses) || !absent.equals(lacking)) {
+      local = localAddresses;
+      absent = Set.copyOf(lacking);
+      addresses = addresses(local, absent, excluded);
+    }
+  }
+
+  /** Returns whether a socket is bound to an address that has left the machine. */
+  public boolean hasLostAddress(Channel channel) {
+    return channel.localAddress() instanceof InetSocketAddress bound
+        && absent.contains(bound.getAddress());
   }
 
   /** Excludes the addresses of pools, and suspended addresses. */
   public synchronized void exclude(Set<String> unusable) {
     excluded = unusable;
-    addresses = addresses(local, excluded);
+    addresses = addresses(local, absent, excluded);
   }
 
-  private static Addresses addresses(List<InetAddress> local, Set<String> excluded) {
+  private static Addresses addresses(
+      List<InetAddress> local, Set<InetAddress> absent, Set<String> excluded) {
     List<InetAddress> configured =
         local.stream().filter(address -> !address.isAnyLocalAddress()).toList();
     boolean systemChooses = configured.stream().allMatch(InetAddress::isLoopbackAddress);
     return new Addresses(
         configured.stream()
+            .filter(address -> !absent.contains(address))
             .filter(address -> !excluded.contains(address.getHostAddress()))
             .toList(),
         systemChooses,

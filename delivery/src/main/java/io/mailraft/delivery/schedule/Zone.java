@@ -574,6 +574,7 @@ public final class Zone
               || fresh.config().port() != assignment.config().port()
               || !fresh.config().security().equals(assignment.config().security());
       assignment = fresh;
+      connections.endThoseWithoutAddress();
       followSources();
       scheduler.connectionsMax(fresh.connections() - inherited);
       SiteRegistry.Changes changes = sites.follow(fresh);
@@ -657,7 +658,9 @@ public final class Zone
     synchronized (lock) {
       left = Map.copyOf(connections.transactions());
     }
-    left.forEach((pooled, transaction) -> pooled.connection().execute(transaction::stop));
+    left.forEach(
+        (pooled, transaction) ->
+            pooled.connection().execute(() -> transaction.stop(ZoneConnections.STOPPING)));
   }
 
   /** Starts a connection without mail to a host; empty if this node does not serve the zone. */

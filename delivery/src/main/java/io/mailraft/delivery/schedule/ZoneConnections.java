@@ -10,6 +10,7 @@ import io.mailraft.delivery.reach.TestConnection;
 import io.mailraft.delivery.route.MxResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
+import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
@@ -56,7 +57,9 @@ final class ZoneConnections {
   /** Longest time for which recipients wait for another host after a host has refused them. */
   private static final long OTHER_HOST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final SmtpReply STOPPING = SmtpReply.of(451, "4.3.2", "This node is stopping");
+  static final SmtpReply STOPPING = SmtpReply.of(451, "4.3.2", "This node is stopping");
+  private static final SmtpReply ADDRESS_LEFT =
+      SmtpReply.of(451, "4.4.2", "The source address has left this machine");
   private static final SmtpReply UNSERVED =
       SmtpReply.of(451, "4.3.2", "This node has no share of the zone's connection limit");
   private static final SmtpReply CHANGED = SmtpReply.of(451, "4.3.5", "The zone has changed");
@@ -421,6 +424,31 @@ final class ZoneConnections {
                 false),
             sources.get(ThreadLocalRandom.current().nextInt(sources.size())),
             resources.loops().next()));
+  }
+
+  /**
+   * Ends the connections from addresses that have left the machine. The system reports no error for
+   * them, so they would keep their mail, and their share of the limits, until a timeout.
+   */
+  void endThoseWithoutAddress() {
+    DefaultSources sources = resources.connectionContext().sources();
+    transactions.forEach(
+        (pooled, transaction) -> {
+          if (sources.hasLostAddress(pooled.connection().channel())) {
+            pooled.connection().execute(() -> transaction.stop(ADDRESS_LEFT));
+          }
+        });
+    for (PooledConnection pooled : scheduler.idle()) {
+      SmtpConnection connection = pooled.connection();
+      if (sources.hasLostAddress(connection.channel())) {
+        connection.execute(() -> connection.lose(ADDRESS_LEFT, false));
+      }
+    }
+    for (Site site : sites.all()) {
+      for (SiteSource siteSource : site.siteSources().values()) {
+        siteSource.attempts().forEach(ConnectionAttempt::endIfAddressHasLeft);
+      }
+    }
   }
 
   private void open(SiteSource siteSource, ConnectionCharge charge, boolean alone) {

@@ -502,6 +502,16 @@ public final class ConnectionAttempt implements HostExchange {
         });
   }
 
+  /** Ends the attempt without a result about the site, if its address has left the machine. */
+  public void endIfAddressHasLeft() {
+    loop.execute(
+        () -> {
+          if (channel.filter(context.sources()::hasLostAddress).isPresent()) {
+            giveWay();
+          }
+        });
+  }
+
   @Override
   public void timeOut() {
     loop.execute(

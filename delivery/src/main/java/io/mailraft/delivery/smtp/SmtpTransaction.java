@@ -60,7 +60,6 @@ public final class SmtpTransaction<R extends Recipient>
       SmtpReply.of(451, "4.3.0", "The lease expired before the message was sent");
   private static final SmtpReply UNREADABLE =
       SmtpReply.of(451, "4.3.0", "The content of the message cannot be read");
-  private static final SmtpReply STOPPED = SmtpReply.of(451, "4.3.2", "This node is stopping");
 
   private static final int BAD_SEQUENCE = 503;
   private static final int INSUFFICIENT_STORAGE = 452;
@@ -955,12 +954,12 @@ public final class SmtpTransaction<R extends Recipient>
     connection.lose(reason, false);
   }
 
-  /** Ends the attempt because the time for stopping the node is over. */
-  public void stop() {
+  /** Ends the attempt for a reason of this node. Before the final dot, the claims are returned. */
+  public void stop(SmtpReply reason) {
     if (state == State.DOT) {
-      connection.lose(STOPPED, false);
+      connection.lose(reason, false);
     } else {
-      abandon(STOPPED);
+      abandon(reason);
     }
   }
 

@@ -98,7 +98,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           node.getAdmin(),
           node.getHttp(),
           String.join(",", node.getSmtpList()),
-          String.join(",", node.getSourcesList()));
+          sources(node));
     }
     nodes.print(out);
     out.println();
@@ -190,6 +190,13 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
         out.println("   " + (problems.size() - PROBLEMS_MAX) + " more: mailraft top --once");
       }
     }
+  }
+
+  private static String sources(NodeStatus node) {
+    String present = String.join(",", node.getSourcesList());
+    return node.getAbsentSourcesCount() == 0
+        ? present
+        : (present + " (absent: " + String.join(",", node.getAbsentSourcesList()) + ")").strip();
   }
 
   private static String liveness(NodeStatus node) {

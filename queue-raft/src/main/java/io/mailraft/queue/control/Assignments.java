@@ -1,5 +1,6 @@
 package io.mailraft.queue.control;
 
+import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
@@ -14,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Assignment of zones and their connections to nodes. It depends only on the state of the control
@@ -137,10 +139,7 @@ public final class Assignments {
 
   private List<String> sources(Share share, ClusterState view) {
     return share.sources().isEmpty()
-        ? view.node(share.node()).stream()
-            .flatMap(node -> node.addresses().getSourcesList().stream())
-            .filter(source -> !excludedSources.contains(source))
-            .toList()
+        ? view.node(share.node()).stream().flatMap(node -> ownSources(node.addresses())).toList()
         : share.sources().stream().map(PoolSource::id).toList();
   }
 
@@ -228,8 +227,18 @@ public final class Assignments {
    * without known addresses uses the one that its system chooses.
    */
   private boolean hasOwnAddress(NodeRecord node) {
-    List<String> sources = node.addresses().getSourcesList();
-    return sources.isEmpty() || !excludedSources.containsAll(sources);
+    NodeAddresses addresses = node.addresses();
+    boolean systemChooses =
+        addresses.getSourcesCount() == addresses.getPoolOnlySourcesCount()
+            && addresses.getAbsentSourcesCount() == 0;
+    return systemChooses || ownSources(addresses).findAny().isPresent();
+  }
+
+  /** Returns the addresses of a node that zones without a pool use. */
+  private Stream<String> ownSources(NodeAddresses addresses) {
+    Set<String> poolOnly = Set.copyOf(addresses.getPoolOnlySourcesList());
+    return addresses.getSourcesList().stream()
+        .filter(source -> !excludedSources.contains(source) && !poolOnly.contains(source));
   }
 
   /** Returns whether a source is suspended. The other sources of its pool then take over. */

@@ -12,6 +12,11 @@ public enum FaultCause {
   LINK_CUT(
       "check the network and the firewalls between the Raft ports of these nodes",
       Handover.ALL_LEADERSHIP),
+  ADDRESS_MISSING(
+      "add the address to the machine, or remove it from node.addresses", Handover.NOTHING),
+  ADDRESS_DUPLICATE(
+      "remove the address from one machine; with keepalived, check that VRRP passes between them",
+      Handover.NOTHING),
   STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
   PROXY_FAILED(
       "repair the proxy, or the network or login between the node and the proxy", Handover.NOTHING),

@@ -145,7 +145,10 @@ function Nodes() {
                 <th>${node.name}${node.name === own && html` <span class="muted">this node</span>`}</th>
                 <td><${NodeState} node=${node} /></td>
                 <td>${node.version}</td>
-                <td>${node.sources.join(", ")}</td>
+                <td>
+                  ${node.sources.join(", ")}
+                  ${node.absentSources.length > 0 && html` <span class="muted">absent: ${node.absentSources.join(", ")}</span>`}
+                </td>
               </tr>
             `,
           )}
