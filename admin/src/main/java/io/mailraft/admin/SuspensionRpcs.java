@@ -142,7 +142,7 @@ final class SuspensionRpcs {
         .setZone(action.zone())
         .setSite(action.site())
         .setSource(action.source())
-        .setCategory(action.rule().category().id())
+        .setCategory(action.rule().when().id())
         .setReply(action.reply())
         .setRate(action.rate().map(Rate::toString).orElse(""))
         .setNextZone(action.rule().zone().orElse(""))

@@ -194,7 +194,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     this.suspensions = new Suspensions(replicas.control(), entries, clock);
     this.actions =
         new AutomaticActions(
-            replicas.control(), entries, suspensions, this::addClusterEvent, clock);
+            replicas.control(),
+            assignments::current,
+            entries,
+            suspensions,
+            this::addClusterEvent,
+            clock);
     this.scans = new QueueScans(replicas.shardGroups(), clock);
     this.selectionOperations =
         new SelectionOperations(

@@ -9,6 +9,7 @@ import io.mailraft.api.link.Fault;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.feedback.webhook.WebhookControl;
@@ -372,6 +373,22 @@ final class ProblemFinder {
 
   private void addActions(List<Problem> problems) {
     for (ReceiverAction action : queue.actions().active()) {
+      if (action.rule().when() == Outage.UNSERVED) {
+        problems.add(
+            problem(
+                    INFO,
+                    "automatic-action",
+                    "Mail of zone %s continues in zone %s"
+                        .formatted(action.zone(), action.rule().zone().orElseThrow()),
+                    action.reply(),
+                    "the action ends when a node serves the zone; \"mailraft suspend --zone "
+                        + action.zone()
+                        + " --reason TEXT\" lets the mail wait")
+                .setSinceMillis(action.sinceMillis())
+                .setZone(action.zone())
+                .build());
+        continue;
+      }
       boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
       String target = paused ? "source " + action.source() : "mail";
       problems.add(

@@ -7,7 +7,10 @@ import io.mailraft.config.hook.ContentCheck;
 import io.mailraft.config.hook.HookSettings;
 import io.mailraft.config.hook.Webhooks;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverActions;
+import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.ReplyRule;
 import io.mailraft.config.receiver.Throttle;
@@ -169,6 +172,16 @@ public record ClusterDocumentSettings(
   public ReceiverResolver receivers(
       ZoneConfig zone, ReceiverTable profiles, ReceiverActions actions) {
     return new ReceiverResolver(zone, receivers, profiles, actions.within(zones.keySet()));
+  }
+
+  /** Returns the rule for the case that no node serves a zone; empty if its mail then waits. */
+  public Optional<AutomationRule> unservedRule(String zone) {
+    return Optional.ofNullable(zones.get(zone)).stream()
+        .flatMap(config -> Stream.of(config.receivers(), receivers))
+        .flatMap(table -> table.rules(Throttle.DEFAULT).stream())
+        .flatMap(rules -> rules.settings().given(ReceiverKey.AUTOMATION).stream())
+        .findFirst()
+        .flatMap(automation -> automation.rule(Outage.UNSERVED, zone));
   }
 
   /**

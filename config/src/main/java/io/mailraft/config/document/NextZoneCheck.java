@@ -2,8 +2,10 @@ package io.mailraft.config.document;
 
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverTable;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.yaml.YamlSection;
 import io.mailraft.config.zone.ZoneConfig;
 import java.util.Optional;
@@ -41,6 +43,15 @@ final class NextZoneCheck {
                           for (AutomationRule rule : automation.rules()) {
                             String name = section + "." + pattern + ".automation";
                             checkZone(key, name, rule.zone(), settings, root);
+                            if (rule.when() == Outage.UNSERVED
+                                && !pattern.equals(Throttle.DEFAULT)) {
+                              root.refuse(
+                                  key,
+                                  name
+                                      + ": unserved concerns a whole zone; move the rule to "
+                                      + section
+                                      + ".default");
+                            }
                           }
                         }));
   }

@@ -19,7 +19,19 @@ public record Automation(List<AutomationRule> rules) {
 
   /** Returns the rules for a category of refusals. */
   public List<AutomationRule> rules(ReplyCategory category) {
-    return rules.stream().filter(rule -> rule.category() == category).toList();
+    return rules.stream().filter(rule -> rule.when() == category).toList();
+  }
+
+  /**
+   * Returns the rule for an outage in a zone; empty if there is none that leads to another zone.
+   */
+  public Optional<AutomationRule> rule(Outage outage, String zone) {
+    for (AutomationRule rule : rules) {
+      if (rule.when() == outage && !rule.zone().orElseThrow().equals(zone)) {
+        return Optional.of(rule);
+      }
+    }
+    return Optional.empty();
   }
 
   /**

@@ -27,6 +27,7 @@ final class AutomationReader {
   private static final Duration WITHIN = Duration.ofMinutes(10);
   private static final Duration WITHIN_MIN = Duration.ofSeconds(1);
   private static final Duration WITHIN_MAX = Duration.ofDays(1);
+  private static final Duration AFTER = Duration.ofMinutes(5);
   private static final Duration FOR = Duration.ofHours(1);
   private static final Duration FOR_MIN = Duration.ofSeconds(1);
   private static final Duration FOR_MAX = Duration.ofDays(30);
@@ -51,10 +52,16 @@ final class AutomationReader {
     }
     List<AutomationRule> rules = new ArrayList<>();
     for (YamlSection entry : section.entries(key, RULES_MAX)) {
-      rule(entry).ifPresent(rules::add);
+      Optional<AutomationRule> rule = rule(entry);
+      if (rule.isPresent()
+          && rule.get().when() instanceof Outage outage
+          && rules.stream().anyMatch(other -> other.when() == outage)) {
+        entry.refuse("when", "second rule for " + outage.id() + "; remove one of them");
+      }
+      rule.ifPresent(rules::add);
     }
     for (AutomationRule builtIn : BUILT_IN) {
-      if (rules.stream().noneMatch(rule -> rule.category() == builtIn.category())) {
+      if (rules.stream().noneMatch(rule -> rule.when() == builtIn.when())) {
         rules.add(builtIn);
       }
     }
@@ -70,26 +77,29 @@ final class AutomationReader {
                 + " }");
       }
     }
-    Optional<ReplyCategory> category =
-        section.value("when", text -> constant(ReplyCategory.values(), ReplyCategory::id, text));
+    Optional<RuleTrigger> when =
+        section.value("when", text -> constant(RuleTrigger.all(), RuleTrigger::id, text));
     Optional<Action> action =
-        section.value("do", text -> constant(Action.values(), Action::id, text));
-    int times = section.integer("times", 1, 1, TIMES_MAX);
-    Duration within = section.duration("within", WITHIN, WITHIN_MIN, WITHIN_MAX);
-    boolean likeBlocklist = action.equals(Optional.of(Action.PAUSE_SOURCE)) && !section.has("for");
-    Duration duration = section.duration("for", FOR, FOR_MIN, FOR_MAX);
+        section.value("do", text -> constant(List.of(Action.values()), Action::id, text));
     Optional<String> zone = section.value("zone", text -> text);
     if (action.equals(Optional.of(Action.CHANGE_ZONE)) && zone.isEmpty()) {
       section.refuse("zone", "missing; name the zone through which the mail continues");
     } else if (zone.isPresent() && !action.equals(Optional.of(Action.CHANGE_ZONE))) {
       section.refuse("zone", "needs do: change_zone");
     }
+    if (when.isPresent() && when.get() instanceof Outage outage) {
+      return outageRule(section, outage, action, zone);
+    }
+    int times = section.integer("times", 1, 1, TIMES_MAX);
+    Duration within = section.duration("within", WITHIN, WITHIN_MIN, WITHIN_MAX);
+    boolean likeBlocklist = action.equals(Optional.of(Action.PAUSE_SOURCE)) && !section.has("for");
+    Duration duration = section.duration("for", FOR, FOR_MIN, FOR_MAX);
     section.end();
-    return category.isEmpty() || action.isEmpty()
+    return when.isEmpty() || action.isEmpty()
         ? Optional.empty()
         : Optional.of(
             new AutomationRule(
-                category.get(),
+                when.get(),
                 times,
                 within,
                 action.get(),
@@ -99,7 +109,19 @@ final class AutomationReader {
                 zone));
   }
 
-  private static <E> E constant(E[] constants, Function<E, String> id, String text) {
+  private static Optional<AutomationRule> outageRule(
+      YamlSection section, Outage outage, Optional<Action> action, Optional<String> zone) {
+    if (action.isPresent() && action.get() != Action.CHANGE_ZONE) {
+      section.refuse("do", "must be change_zone for when: " + outage.id());
+    }
+    Duration after = section.duration("after", AFTER, WITHIN_MIN, WITHIN_MAX);
+    section.end();
+    // Without mail, nothing shows that a receiver can be reached again.
+    Optional<Duration> duration = Optional.of(FOR).filter(_ -> outage == Outage.UNREACHABLE);
+    return zone.map(_ -> new AutomationRule(outage, 1, after, Action.CHANGE_ZONE, duration, zone));
+  }
+
+  private static <E> E constant(List<E> constants, Function<E, String> id, String text) {
     List<String> names = new ArrayList<>();
     for (E constant : constants) {
       if (id.apply(constant).equals(text)) {

@@ -5,17 +5,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Rule of {@code automation}: what follows if a receiver refuses mail repeatedly.
+ * Rule of {@code automation}: what follows if a receiver refuses mail repeatedly, or during an
+ * outage.
  *
- * @param category category of the refusals
+ * @param when category of the refusals, or the outage
  * @param times number of refusals in the whole cluster, at least 1
- * @param within time in which they must occur
+ * @param within time in which they must occur, or for which the outage must last
  * @param action what follows
- * @param duration how long the action lasts; empty: {@code blocklistPause}
+ * @param duration how long the action lasts; empty: {@code blocklistPause}, or as long as the zone
+ *     is unserved
  * @param zone zone through which the mail continues; only for {@link Action#CHANGE_ZONE}
  */
 public record AutomationRule(
-    ReplyCategory category,
+    RuleTrigger when,
     int times,
     Duration within,
     Action action,
@@ -46,7 +48,11 @@ public record AutomationRule(
   /** Returns the rule as it is written in a document. */
   @Override
   public String toString() {
-    StringBuilder text = new StringBuilder("{ when: ").append(category.id());
+    StringBuilder text = new StringBuilder("{ when: ").append(when.id());
+    if (when instanceof Outage) {
+      return "%s, after: %s, do: %s, zone: %s }"
+          .formatted(text, Durations.format(within), action.id(), zone.orElseThrow());
+    }
     if (action != Action.NOTHING) {
       text.append(", times: ").append(times).append(", within: ").append(Durations.format(within));
     }

@@ -9,12 +9,13 @@ import java.util.Optional;
  * @param key key in the key-value store of the cluster
  * @param rule rule that started the action
  * @param zone zone whose mail is concerned; the zone of the refused mail
- * @param site MX host, or {@code *.} and a domain
+ * @param site MX host, or {@code *.} and a domain; empty if no node serves the zone
  * @param source refused local address; empty if the action concerns all
  * @param rate rate of a {@link AutomationRule.Action#SLOW_DOWN}
  * @param reply last refusal before the start
  * @param sinceMillis time of the start, Unix milliseconds
- * @param untilMillis time at which the action ends or the rate rises, Unix milliseconds
+ * @param untilMillis time at which the action ends or the rate rises, Unix milliseconds; 0 if no
+ *     node serves the zone
  */
 public record ReceiverAction(
     String key,

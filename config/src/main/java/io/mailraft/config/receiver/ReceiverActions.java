@@ -5,9 +5,11 @@ import io.mailraft.config.value.SitePattern;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Automatic actions that are in force. Immutable. */
 public final class ReceiverActions {
@@ -18,9 +20,14 @@ public final class ReceiverActions {
   private static final String SLOWED = "slowed:";
 
   private final List<ReceiverAction> all;
+  private final Map<String, ReceiverAction> ofUnservedZones;
 
   public ReceiverActions(Collection<ReceiverAction> all) {
     this.all = List.copyOf(all);
+    this.ofUnservedZones =
+        all.stream()
+            .filter(action -> action.rule().when() == Outage.UNSERVED)
+            .collect(Collectors.toUnmodifiableMap(ReceiverAction::zone, action -> action));
   }
 
   /** Returns all actions. */
@@ -37,6 +44,15 @@ public final class ReceiverActions {
 
   private static boolean isWithin(ReceiverAction action, Set<String> zones) {
     return action.rule().zone().filter(zone -> !zones.contains(zone)).isEmpty();
+  }
+
+  /** Returns the actions that take no mail out of these zones. */
+  public ReceiverActions keeping(Set<String> zones) {
+    List<ReceiverAction> others =
+        all.stream()
+            .filter(one -> one.rule().action() != Action.CHANGE_ZONE || !zones.contains(one.zone()))
+            .toList();
+    return others.size() == all.size() ? this : new ReceiverActions(others);
   }
 
   /** Returns whether no action is in force. */
@@ -128,9 +144,24 @@ public final class ReceiverActions {
       if (!passed.add(last)) {
         return Optional.empty();
       }
-      next = find(Action.CHANGE_ZONE, last, hosts);
+      next = Optional.ofNullable(ofUnservedZones.get(last));
+      if (next.isEmpty()) {
+        next = find(Action.CHANGE_ZONE, last, hosts);
+      }
     }
     return last.equals(zone) ? Optional.empty() : Optional.of(last);
+  }
+
+  /** Returns whether the mail to these hosts leaves a zone only because they cannot be reached. */
+  public boolean isUnreachable(String zone, Collection<String> hosts) {
+    return find(Action.CHANGE_ZONE, zone, hosts)
+        .filter(action -> action.rule().when() == Outage.UNREACHABLE)
+        .isPresent();
+  }
+
+  /** Returns the actions for zones that no node serves, by zone. */
+  public Map<String, ReceiverAction> ofUnservedZones() {
+    return ofUnservedZones;
   }
 
   @Override

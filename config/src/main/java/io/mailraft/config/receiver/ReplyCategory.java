@@ -1,9 +1,7 @@
 package io.mailraft.config.receiver;
 
-import io.mailraft.config.value.DocumentName;
-
 /** What a host refuses, and why. */
-public enum ReplyCategory implements DocumentName {
+public enum ReplyCategory implements RuleTrigger {
   /** There is no such mailbox. */
   RECIPIENT_UNKNOWN,
   /** The mailbox has no space. */

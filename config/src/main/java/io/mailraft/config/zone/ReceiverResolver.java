@@ -353,6 +353,11 @@ public final class ReceiverResolver {
         : actions.pause(source, SitePattern.withPort(hosts, zone.port()));
   }
 
+  /** Returns whether an automatic action is in force because these hosts cannot be reached. */
+  public boolean isUnreachable(List<String> mxHosts) {
+    return actions.isUnreachable(zone.name(), actionHosts(mxHosts));
+  }
+
   /** Returns the hosts of a site as automatic actions name them. */
   private List<String> actionHosts(List<String> mxHosts) {
     if (actions.isEmpty()) {

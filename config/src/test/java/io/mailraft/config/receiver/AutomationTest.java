@@ -11,6 +11,7 @@ import io.mailraft.config.value.SitePattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Rules for refusals, and the actions that they start. */
@@ -54,6 +55,46 @@ final class AutomationTest {
         .hasMessageContaining("needs do: change_zone");
     assertThatThrownBy(() -> parse("{ when: policy, do: change_zone, zone: rely }"))
         .hasMessageContaining("names the unknown zone 'rely'");
+  }
+
+  @Test
+  void rules_for_outages_change_the_zone_after_a_time() throws Exception {
+    String rule = "{ when: unserved, after: 2m, do: change_zone, zone: relay }";
+    assertThat(parse(rule).unservedRule("default").orElseThrow()).hasToString(rule);
+    assertThat(parse(rule).unservedRule("relay")).isEmpty();
+    assertThat(parse("").unservedRule("default")).isEmpty();
+    assertThatThrownBy(() -> parse(rule + ", " + rule))
+        .hasMessageContaining("second rule for unserved");
+    assertThatThrownBy(() -> parse("{ when: unreachable, do: suspend }"))
+        .hasMessageContaining("must be change_zone");
+    assertThatThrownBy(() -> parse("{ when: unreachable, times: 3, do: change_zone, zone: relay }"))
+        .hasMessageContaining("times");
+    assertThatThrownBy(
+            () ->
+                ClusterDocumentYaml.parse(
+                    "zones: { relay: {} }\nreceivers: { example.net: { automation: ["
+                        + rule
+                        + "] } }",
+                    "test"))
+        .hasMessageContaining("move the rule to receivers.default");
+  }
+
+  @Test
+  void mail_is_passed_neither_into_an_unserved_zone_nor_out_of_a_suspended_one() throws Exception {
+    List<String> hosts = List.of("mx1.example.net");
+    AutomationRule rule =
+        parse("{ when: unserved, do: change_zone, zone: relay }")
+            .unservedRule("default")
+            .orElseThrow();
+    ReceiverAction unserved =
+        new ReceiverAction("key", rule, "default", "", "", Optional.empty(), "", 0, 0);
+    ReceiverActions actions =
+        new ReceiverActions(
+            List.of(unserved, passing("relay", "default"), passing("a", "default")));
+    assertThat(actions.nextZone("relay", hosts)).isEmpty();
+    assertThat(actions.keeping(Set.of("relay")).nextZone("a", hosts)).contains("relay");
+    assertThat(actions.keeping(Set.of("a")).nextZone("a", hosts)).isEmpty();
+    assertThat(actions.keeping(Set.of("default")).ofUnservedZones()).isEmpty();
   }
 
   private static ReceiverAction passing(String from, String to) {

@@ -178,7 +178,7 @@ public final class DeliveryEngine implements AutoCloseable {
                 new ReceivedHeader(settings.helo()),
                 new LearnedLimits(),
                 settings.returnPaths()),
-            new OutcomeRecorder(outcomes, metrics, classifier),
+            new OutcomeRecorder(outcomes, metrics, classifier, queue.refusals()),
             metrics,
             loops,
             new SendPermitQueues(queue.permits(), loops),

@@ -49,4 +49,13 @@ public interface RefusalListener {
 
   /** Handles a refusal. Called on an event loop without locks, so the method must not block. */
   void onRefusal(Refusal refusal);
+
+  /**
+   * Handles the outcome of a delivery to a site with a rule for {@code unreachable}. Must not
+   * block.
+   *
+   * @param site name of the site, as in {@link Refusal}
+   * @param failure why no host was reached; empty if one was
+   */
+  default void onAttempt(AutomationRule rule, String zone, String site, Optional<String> failure) {}
 }

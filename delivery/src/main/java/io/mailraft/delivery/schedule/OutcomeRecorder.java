@@ -1,5 +1,7 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.ReplyCategory;
@@ -8,6 +10,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.reply.Classification;
+import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
@@ -33,22 +36,31 @@ public final class OutcomeRecorder {
   /** Shortest delay of a retry that is brought forward because of a deadline. */
   private static final Duration LAST_RETRY = Duration.ofSeconds(10);
 
+  /** Time that the cluster needs to start an automatic action that is due. */
+  private static final Duration ACTION_START = Duration.ofSeconds(3);
+
   /** Maximum length of one of two replies, so that both fit into the 2 KiB of an outcome. */
   private static final int PART_CHARS_MAX = 950;
 
   private final OutcomeSink outcomes;
   private final DeliveryMetrics metrics;
   private final ReplyClassifier classifier;
+  private final RefusalListener refusals;
 
   public OutcomeRecorder(
-      OutcomeSink outcomes, DeliveryMetrics metrics, ReplyClassifier classifier) {
+      OutcomeSink outcomes,
+      DeliveryMetrics metrics,
+      ReplyClassifier classifier,
+      RefusalListener refusals) {
     this.outcomes = outcomes;
     this.metrics = metrics;
     this.classifier = classifier;
+    this.refusals = refusals;
   }
 
   /** Reports that the host accepted the message. */
   void delivered(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
+    countAttempt(activeClaim, Optional.empty());
     report(
         activeClaim,
         new Outcome.Delivered(
@@ -74,6 +86,9 @@ public final class OutcomeRecorder {
   /** Reports that the delivery ends because of a refusal. */
   void bounced(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     Classification refusal = classifier.classify(route.hostName(), reply);
+    if (route.connected()) {
+      countAttempt(activeClaim, Optional.empty());
+    }
     report(
         activeClaim,
         new Outcome.Bounced(
@@ -131,6 +146,11 @@ public final class OutcomeRecorder {
     ReceiverSettings settings = activeClaim.domainClaims().settings;
     long ageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - claim.message().bornNanos());
     Optional<Duration> timeLeft = claim.message().timeLeft(System.nanoTime());
+    boolean unreachable =
+        !route.connected() && !route.host().isEmpty() && category != ReplyCategory.IP_BLOCKLISTED;
+    if (unreachable || route.connected()) {
+      countAttempt(activeClaim, Optional.of(text).filter(_ -> unreachable));
+    }
     if (ageMillis >= settings.get(ReceiverKey.EXPIRE_AFTER).toMillis()
         || timeLeft.filter(left -> left.compareTo(LAST_RETRY.multipliedBy(2)) < 0).isPresent()) {
       report(
@@ -146,6 +166,9 @@ public final class OutcomeRecorder {
               : settings
                   .get(ReceiverKey.RETRY)
                   .next(claim.attempts() + 1, ThreadLocalRandom.current());
+      if (unreachable && claim.attempts() == 0) {
+        delay = untilZoneChange(activeClaim, delay);
+      }
       if (timeLeft.isPresent() && delay.compareTo(timeLeft.get()) >= 0) {
         // The regular retry would be too late.
         delay = timeLeft.get().dividedBy(2);
@@ -162,6 +185,36 @@ public final class OutcomeRecorder {
               category,
               nextZone));
     }
+  }
+
+  private static Optional<AutomationRule> unreachableRule(ActiveClaim activeClaim) {
+    return activeClaim
+        .domainClaims()
+        .settings
+        .get(ReceiverKey.AUTOMATION)
+        .rule(Outage.UNREACHABLE, activeClaim.claim().zone());
+  }
+
+  /**
+   * Reports whether a site was reached, if it has a rule for that.
+   *
+   * @param failure why no host was reached; empty if one was
+   */
+  private void countAttempt(ActiveClaim activeClaim, Optional<String> failure) {
+    Optional<String> site = activeClaim.domainClaims().watchedSite;
+    if (site.isPresent() && !activeClaim.claim().isProbe()) {
+      unreachableRule(activeClaim)
+          .ifPresent(
+              rule -> refusals.onAttempt(rule, activeClaim.claim().zone(), site.get(), failure));
+    }
+  }
+
+  /** Shortens the delay of a retry to the time after which the mail can change its zone. */
+  private static Duration untilZoneChange(ActiveClaim activeClaim, Duration delay) {
+    return unreachableRule(activeClaim)
+        .map(rule -> rule.within().plus(ACTION_START))
+        .filter(shorter -> shorter.compareTo(delay) < 0)
+        .orElse(delay);
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverPolicy;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.Throttle;
@@ -371,11 +373,16 @@ final class SiteRegistry {
   }
 
   /** Assigns a domain to the whole site, even if some of its mail goes to another host. */
-  private static void acquire(Site site, DomainClaims domainClaims) {
+  private void acquire(Site site, DomainClaims domainClaims) {
     if (site.refusedBy().isEmpty()) {
       domainClaims.route = Optional.of(site.route());
       domainClaims.settings = site.settings();
       domainClaims.nextZone = site.nextZone();
+      domainClaims.watchedSite =
+          site.settings()
+              .get(ReceiverKey.AUTOMATION)
+              .rule(Outage.UNREACHABLE, plan.config().name())
+              .map(_ -> plan.receivers().siteName(site.route().hostNames()));
       site.domainClaims().add(domainClaims);
     }
   }
@@ -384,6 +391,7 @@ final class SiteRegistry {
   void onUnrouted(DomainClaims domainClaims) {
     domainClaims.settings = plan.receivers().withoutHosts(domainClaims.domain(), nodeSettings);
     domainClaims.nextZone = Optional.empty();
+    domainClaims.watchedSite = Optional.empty();
   }
 
   /** Adds a claim before the waiting claims of a site. */

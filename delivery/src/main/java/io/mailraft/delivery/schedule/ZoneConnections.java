@@ -7,10 +7,10 @@ import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.reach.ConnectionCheck;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.reach.TestConnection;
+import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.MxResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
-import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
@@ -242,7 +242,13 @@ final class ZoneConnections {
    * of the pool are used up for the day.
    */
   private void changeZone(Site site, long nowNanos, PendingOutcomes outcomes) {
-    Optional<String> byAction = site.nextZone();
+    // After each pause, mail tests an unreachable site. Otherwise its outage would never end.
+    Optional<String> byAction =
+        site.nextZone()
+            .filter(
+                _ ->
+                    !sites.usable(site, nowNanos)
+                        || !sites.plan().receivers().isUnreachable(site.route().mxHosts()));
     Optional<String> overflow = sites.plan().config().pool().overflow();
     boolean exhausted =
         byAction.isEmpty()

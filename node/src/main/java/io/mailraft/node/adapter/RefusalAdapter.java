@@ -53,6 +53,11 @@ public final class RefusalAdapter implements RefusalListener {
     }
   }
 
+  @Override
+  public void onAttempt(AutomationRule rule, String zone, String site, Optional<String> failure) {
+    queue.actions().onAttempt(rule, zone, site, failure);
+  }
+
   private AutomationRule withDuration(AutomationRule rule) {
     Duration pause =
         queue
@@ -62,7 +67,7 @@ public final class RefusalAdapter implements RefusalListener {
     return rule.duration().isPresent()
         ? rule
         : new AutomationRule(
-            rule.category(),
+            rule.when(),
             rule.times(),
             rule.within(),
             rule.action(),

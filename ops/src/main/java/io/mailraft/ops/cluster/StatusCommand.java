@@ -151,11 +151,9 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
       for (AutomaticAction action : status.getActionsList()) {
         actions.row(
             SuspensionOptions.effect(action),
-            action.getSite(),
+            action.getSite().isEmpty() ? "all" : action.getSite(),
             ConsoleText.time(action.getSinceMillis()),
-            action.getRate().isEmpty()
-                ? ConsoleText.time(action.getUntilMillis())
-                : "recovers step by step",
+            until(action),
             action.getCategory() + ": " + action.getReply());
       }
       actions.print(out);
@@ -190,6 +188,15 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
         out.println("   " + (problems.size() - PROBLEMS_MAX) + " more: mailraft top --once");
       }
     }
+  }
+
+  private static String until(AutomaticAction action) {
+    if (action.getUntilMillis() == 0) {
+      return "a node serves the zone";
+    }
+    return action.getRate().isEmpty()
+        ? ConsoleText.time(action.getUntilMillis())
+        : "recovers step by step";
   }
 
   private static String sources(NodeStatus node) {

@@ -137,7 +137,7 @@ public final class AssignmentFollower implements AutoCloseable {
       return;
     }
     targets = view.targets();
-    actions = view.actions().active();
+    actions = view.effectiveActions();
     if (view.document().version() != latestVersion) {
       parse(view.document(), listener);
     }

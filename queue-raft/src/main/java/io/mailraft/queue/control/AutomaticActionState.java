@@ -3,14 +3,17 @@ package io.mailraft.queue.control;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.receiver.RuleTrigger;
 import io.mailraft.config.value.Rate;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -43,9 +46,13 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
 
   /** Returns the stored form of a rule. */
   public static io.mailraft.api.actions.AutomationRule stored(AutomationRule rule) {
-    return io.mailraft.api.actions.AutomationRule.newBuilder()
-        .setCategory(io.mailraft.api.log.ReplyCategory.valueOf(rule.category().name()))
-        .setTimes(rule.times())
+    var row = io.mailraft.api.actions.AutomationRule.newBuilder();
+    switch (rule.when()) {
+      case ReplyCategory category ->
+          row.setCategory(io.mailraft.api.log.ReplyCategory.valueOf(category.name()));
+      case Outage outage -> row.setOutage(outage.id());
+    }
+    return row.setTimes(rule.times())
         .setWithinMillis(rule.within().toMillis())
         .setAction(rule.action().id())
         .setDurationMillis(rule.duration().map(Duration::toMillis).orElse(0L))
@@ -53,21 +60,27 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
         .build();
   }
 
+  /** Returns the category or the outage of a rule, as in the cluster document. */
+  public static String when(io.mailraft.api.actions.AutomationRule row) {
+    return row.getOutage().isEmpty()
+        ? row.getCategory().name().toLowerCase(Locale.ROOT)
+        : row.getOutage();
+  }
+
   /** Returns a rule; empty if a newer version has written it. */
   public static Optional<AutomationRule> rule(io.mailraft.api.actions.AutomationRule row) {
-    Optional<ReplyCategory> category =
-        Arrays.stream(ReplyCategory.values())
-            .filter(one -> one.name().equals(row.getCategory().name()))
-            .findFirst();
+    String id = when(row);
+    Optional<RuleTrigger> when =
+        RuleTrigger.all().stream().filter(one -> one.id().equals(id)).findFirst();
     Optional<AutomationRule.Action> action =
         Arrays.stream(AutomationRule.Action.values())
             .filter(one -> one.id().equals(row.getAction()))
             .findFirst();
-    return category.isEmpty() || action.isEmpty()
+    return when.isEmpty() || action.isEmpty()
         ? Optional.empty()
         : Optional.of(
             new AutomationRule(
-                category.get(),
+                when.get(),
                 row.getTimes(),
                 Duration.ofMillis(row.getWithinMillis()),
                 action.get(),

@@ -1,5 +1,6 @@
 package io.mailraft.queue.control;
 
+import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.queue.raft.member.MemberList;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,11 @@ public record ClusterState(
         && drains.equals(other.drains)
         && members.equals(other.members)
         && former.equals(other.former);
+  }
+
+  /** Returns the automatic actions that have an effect. No mail leaves a suspended zone (I10). */
+  public ReceiverActions effectiveActions() {
+    return actions.active().keeping(targets.zones());
   }
 
   /** Returns the same state with these draining nodes. */

@@ -40,7 +40,9 @@ final class ActionDisplacement {
   /** Returns the last two labels of a host name, or an address. */
   private static String domain(String site) {
     String host = SitePattern.withoutPort(site);
-    if (host.indexOf(':') >= 0 || Character.isDigit(host.charAt(host.length() - 1))) {
+    if (host.isEmpty()
+        || host.indexOf(':') >= 0
+        || Character.isDigit(host.charAt(host.length() - 1))) {
       return host;
     }
     int start = host.length();

@@ -7,8 +7,8 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.value.Durations;
+import io.mailraft.queue.control.AutomaticActionState;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Changes of automatic actions by refusals and by time, and their events. */
@@ -53,7 +53,7 @@ final class ActionTransitions {
             .setChangedMillis(nowMillis);
     long durationMillis = count.getRule().getDurationMillis();
     if (!count.getRule().getAction().equals(Action.SLOW_DOWN.id())) {
-      return action.setUntilMillis(nowMillis + durationMillis).build();
+      return action.setUntilMillis(durationMillis == 0 ? 0 : nowMillis + durationMillis).build();
     }
     int rate =
         active.isPresent()
@@ -66,9 +66,14 @@ final class ActionTransitions {
         .build();
   }
 
+  /** Returns whether an action ends, or its rate rises. */
+  static boolean isTimeOver(StoredAction action, long nowMillis) {
+    return action.getUntilMillis() != 0 && action.getUntilMillis() <= nowMillis;
+  }
+
   /** Returns an action after the time that it has reached. */
   static StoredAction next(StoredAction action, long nowMillis) {
-    if (!action.getEndedBy().isEmpty() || action.getUntilMillis() > nowMillis) {
+    if (!action.getEndedBy().isEmpty() || !isTimeOver(action, nowMillis)) {
       return action;
     }
     int rate =
@@ -84,15 +89,14 @@ final class ActionTransitions {
 
   /** Returns the reason of an action, for people. */
   static String reason(AutomationRule rule, String reply) {
-    String category = rule.getCategory().name().toLowerCase(Locale.ROOT);
+    String category = AutomaticActionState.when(rule);
+    String time = Durations.format(Duration.ofMillis(rule.getWithinMillis()));
+    if (!rule.getOutage().isEmpty()) {
+      return "%s for %s: %s".formatted(category, time, reply);
+    }
     return rule.getTimes() == 1
         ? category + ": " + reply
-        : "%d times %s within %s: %s"
-            .formatted(
-                rule.getTimes(),
-                category,
-                Durations.format(Duration.ofMillis(rule.getWithinMillis())),
-                reply);
+        : "%d times %s within %s: %s".formatted(rule.getTimes(), category, time, reply);
   }
 
   /** Returns the event for the start or end of an action. */

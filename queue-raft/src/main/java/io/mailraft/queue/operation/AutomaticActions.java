@@ -7,11 +7,13 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.value.SitePattern;
 import io.mailraft.queue.control.AutomaticActionState;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.QueueException;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,14 +33,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Automatic actions for receivers that refuse mail (docs/operate/traffic-shaping.md). They are
- * replicated, apply to every node, and last until their time is over or an operator ends them
- * (I10). Thread-safe.
+ * Automatic actions for receivers that refuse mail, and for outages
+ * (docs/operate/traffic-shaping.md). They are replicated, apply to every node, and last until their
+ * time is over, their outage ends, or an operator ends them (I10). Thread-safe.
  *
  * <p>Each node reports the refusals that it gets to the leader of the control group. The leader
  * starts, changes and ends actions on one thread of its own. During a leader change, two nodes can
@@ -56,12 +60,14 @@ public final class AutomaticActions implements AutoCloseable {
   private static final String AUTHOR = "mailraft";
 
   private final ControlStateMachine stateMachine;
+  private final Supplier<Optional<NodeAssignment>> assignment;
   private final KeyValueStore entries;
   private final Suspensions suspensions;
   private final Events events;
   private final InstantSource clock;
   private final RefusalReporter reporter = new RefusalReporter();
   private final RefusalWindows windows = new RefusalWindows(Runtime.getRuntime().maxMemory());
+  private final OutageTimers outages = new OutageTimers();
   private final AtomicInteger waitingBytes = new AtomicInteger();
   private final AtomicBoolean tidying = new AtomicBoolean();
   private final ExecutorService thread =
@@ -76,11 +82,13 @@ public final class AutomaticActions implements AutoCloseable {
 
   public AutomaticActions(
       ControlStateMachine stateMachine,
+      Supplier<Optional<NodeAssignment>> assignment,
       KeyValueStore entries,
       Suspensions suspensions,
       Events events,
       InstantSource clock) {
     this.stateMachine = stateMachine;
+    this.assignment = assignment;
     this.entries = entries;
     this.suspensions = suspensions;
     this.events = events;
@@ -133,10 +141,32 @@ public final class AutomaticActions implements AutoCloseable {
             .setSource(ofSource ? source : "")
             .setRefusals(1 - mailboxes.size())
             .addAllMailboxes(mailboxes)
-            .setReply(reply.substring(0, Math.min(REPLY_CHARS_MAX, reply.length())))
+            .setReply(shortened(reply))
             .setSentPerMinute(traffic.sent())
             .setAcceptedPerMinute(traffic.accepted())
             .build());
+  }
+
+  /**
+   * Counts an attempt for a rule about an unreachable receiver. Does not block.
+   *
+   * @param site MX host, or {@code *.} and a domain
+   * @param failure why no host was reached; empty if one was
+   */
+  public void onAttempt(AutomationRule rule, String zone, String site, Optional<String> failure) {
+    reporter.add(
+        RefusalCount.newBuilder()
+            .setRule(AutomaticActionState.stored(rule))
+            .setZone(zone)
+            .setSite(site)
+            .setReached(failure.isEmpty())
+            .setRefusals(failure.isEmpty() ? 0 : 1)
+            .setReply(shortened(failure.orElse("")))
+            .build());
+  }
+
+  private static String shortened(String reply) {
+    return reply.substring(0, Math.min(REPLY_CHARS_MAX, reply.length()));
   }
 
   /** Returns a hash that is equal on all nodes. A collision only leaves out one refusal. */
@@ -157,14 +187,90 @@ public final class AutomaticActions implements AutoCloseable {
           () -> {
             waitingBytes.addAndGet(-report.getSerializedSize());
             for (RefusalCount count : report.getCountsList()) {
-              Optional<RefusalWindows.Reached> reached =
-                  windows.add(report.getNode(), count, System.nanoTime());
-              if (reached.isPresent()) {
-                start(reached.get().count());
+              if (count.getRule().getOutage().isEmpty()) {
+                countRefusals(report.getNode(), count);
+              } else {
+                countAttempts(count);
               }
             }
           });
     }
+  }
+
+  private void countRefusals(int node, RefusalCount count) throws QueueException {
+    Optional<RefusalWindows.Reached> reached = windows.add(node, count, System.nanoTime());
+    if (reached.isPresent()) {
+      start(reached.get().count());
+    }
+  }
+
+  /** Follows whether a receiver can be reached. Further failures extend its action. */
+  private void countAttempts(RefusalCount count) throws QueueException {
+    if (count.getReached()) {
+      outages.remove(count);
+      if (inForce(count).isPresent()) {
+        endAction(key(count), "the receiver was reached");
+      }
+    }
+    if (count.getRefusals() > 0) {
+      Optional<StoredAction> action = inForce(count);
+      if (action.isEmpty()) {
+        outages.onUnreachable(count, System.nanoTime());
+      } else if (ActionTransitions.isTimeOver(
+          action.get(), clock.millis() + count.getRule().getDurationMillis() / 2)) {
+        start(count);
+      }
+    }
+  }
+
+  private Optional<StoredAction> inForce(RefusalCount count) {
+    return Optional.ofNullable(stateMachine.current().actions().all().get(key(count)))
+        .filter(action -> action.getEndedBy().isEmpty());
+  }
+
+  /** An outage sorts after {@code change_zone}, so an action because of refusals comes first. */
+  private static String key(RefusalCount count) {
+    String outage = count.getRule().getOutage();
+    String kind = outage.isEmpty() ? count.getRule().getAction() : outage;
+    return String.join("/", count.getSite(), kind, count.getZone(), count.getSource());
+  }
+
+  /** Starts the actions for outages that have lasted long enough, and ends needless ones. */
+  private void reviewOutages(NodeAssignment current) throws QueueException {
+    Set<RefusalCount> unserved = OutageTimers.unservedZones(current);
+    outages.setUnserved(unserved, System.nanoTime());
+    for (ReceiverAction action : active()) {
+      Optional<String> end = reasonToEnd(action, current, unserved);
+      if (end.isPresent()) {
+        endAction(action.key(), end.get());
+      }
+    }
+    for (RefusalCount outage : outages.due(System.nanoTime())) {
+      // Mail moves only to a zone with a node, so unserved zones never pass it to each other.
+      if (inForce(outage).isEmpty() && current.isServed(outage.getRule().getZone())) {
+        start(outage);
+      }
+      outages.remove(outage);
+    }
+  }
+
+  private static Optional<String> reasonToEnd(
+      ReceiverAction action, NodeAssignment current, Set<RefusalCount> unserved) {
+    if (!(action.rule().when() instanceof Outage outage)) {
+      return Optional.empty();
+    }
+    String next = action.rule().zone().orElseThrow();
+    if (!current.isServed(next)) {
+      return Optional.of("no node serves zone " + next);
+    }
+    if (outage == Outage.UNREACHABLE
+        || unserved.contains(OutageTimers.outage(action.zone(), action.rule()))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        current.isServed(action.zone())
+            ? "a node serves the zone"
+            : "an operator has suspended the zone or its sources, or changed the rule");
   }
 
   /** Task of the thread. */
@@ -197,9 +303,7 @@ public final class AutomaticActions implements AutoCloseable {
       suspend(count, rule.get());
       return;
     }
-    String key =
-        String.join(
-            "/", count.getSite(), rule.get().action().id(), count.getZone(), count.getSource());
+    String key = key(count);
     Map<String, StoredAction> all = stateMachine.current().actions().all();
     if (!all.containsKey(key) && all.size() >= ACTIONS_MAX) {
       Optional<String> displaced = ActionDisplacement.of(all, count.getSite());
@@ -222,7 +326,9 @@ public final class AutomaticActions implements AutoCloseable {
       LOG.warn(
           "automatic action key={} category={} rate={} reply=\"{}\"",
           key,
-          after.getRule().getCategory(),
+          after.getRule().getOutage().isEmpty()
+              ? after.getRule().getCategory()
+              : after.getRule().getOutage(),
           after.getRatePerMinute() == 0 ? "-" : after.getRatePerMinute() + "/minute",
           after.getReply());
     }
@@ -283,18 +389,15 @@ public final class AutomaticActions implements AutoCloseable {
   }
 
   /**
-   * Starts {@link #tidy} if this node leads the control group and there is something to do. Called
-   * periodically; does not block.
+   * Starts {@link #tidy} if this node leads the control group. Called periodically; does not block.
    */
   public void tidyIfLeading() {
     if (!entries.leading()) {
       run(windows::clear);
+      run(outages::clear);
       return;
     }
-    long now = clock.millis();
-    boolean due =
-        stateMachine.current().actions().all().values().stream().anyMatch(a -> due(a, now));
-    if (due && tidying.compareAndSet(false, true)) {
+    if (tidying.compareAndSet(false, true)) {
       run(
           () -> {
             try {
@@ -309,11 +412,18 @@ public final class AutomaticActions implements AutoCloseable {
   private static boolean due(StoredAction action, long nowMillis) {
     return !action.getEndedBy().isEmpty()
         || !action.getReported()
-        || action.getUntilMillis() <= nowMillis;
+        || ActionTransitions.isTimeOver(action, nowMillis);
   }
 
-  /** Ends actions whose time is over, raises reduced rates, and adds missing events. */
+  /**
+   * Reviews outages, ends actions whose time is over, raises reduced rates, and adds missing
+   * events.
+   */
   private void tidy() throws QueueException {
+    Optional<NodeAssignment> present = assignment.get();
+    if (present.isPresent()) {
+      reviewOutages(present.get());
+    }
     long now = clock.millis();
     ClusterState state = stateMachine.current();
     for (Map.Entry<String, StoredAction> entry : state.actions().all().entrySet()) {

@@ -29,6 +29,9 @@ public final class RefusalReporter {
       return;
     }
     RefusalCount.Builder sum = pending.computeIfAbsent(key, RefusalCount::toBuilder);
+    if (count.getReached()) {
+      sum.setReached(true).clearRefusals();
+    }
     sum.setRefusals(sum.getRefusals() + count.getRefusals())
         .setReply(count.getReply())
         .setSentPerMinute(count.getSentPerMinute())
@@ -47,6 +50,7 @@ public final class RefusalReporter {
   static RefusalCount key(RefusalCount count) {
     return count.toBuilder()
         .clearRefusals()
+        .clearReached()
         .clearMailboxes()
         .clearReply()
         .clearSentPerMinute()

@@ -8,6 +8,7 @@ import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
@@ -335,14 +336,20 @@ final class DeliveryTable {
    * Moves a queued delivery to another zone. Returns false if the delivery is not queued in that
    * lane.
    */
-  boolean reroute(DeliveryId delivery, Lane from, String zone, Batch batch) {
+  boolean reroute(DeliveryId delivery, Lane from, RerouteDeliveries reroute, Batch batch) {
+    String zone = reroute.getZone();
     byte[] ready = ShardKeys.ready(from, delivery);
     if (from.zone().equals(zone) || batch.get(ShardKeys.READY, ready).isEmpty()) {
       return false;
     }
     batch.delete(ShardKeys.READY, ready);
     counters.add(from, State.QUEUED, -1);
-    queueInZone(delivery, row(delivery, batch), zone, StoredEvent.newBuilder(), batch);
+    queueInZone(
+        delivery,
+        row(delivery, batch),
+        zone,
+        StoredEvent.newBuilder().setReply(reroute.getReason()),
+        batch);
     return true;
   }
 

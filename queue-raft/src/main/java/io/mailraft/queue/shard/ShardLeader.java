@@ -14,6 +14,7 @@ import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
+import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.MessageId;
@@ -41,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -457,26 +459,41 @@ final class ShardLeader implements AutoCloseable {
   }
 
   /**
-   * Moves queued deliveries out of removed zones, to the zones that the cluster document names.
-   * Claimed, deferred and held deliveries are moved when they are queued again.
+   * Moves queued deliveries out of removed zones, to the zones that the cluster document names, and
+   * out of unserved zones with an automatic action. Claimed, deferred and held deliveries are moved
+   * when they are queued again.
    */
   private void reroute() throws InterruptedException {
     for (Map.Entry<String, String> reroute : control.get().document().reroutes().entrySet()) {
-      String zone = reroute.getKey();
-      if (stateMachine.counters().zones().getOrDefault(zone, DeliveryCounts.ZERO).queued() > 0) {
-        reroute(zone, reroute.getValue());
-      }
+      reroute(reroute.getKey(), reroute.getValue(), "", () -> true);
+    }
+    for (ReceiverAction action : control.get().effectiveActions().ofUnservedZones().values()) {
+      reroute(
+          action.zone(),
+          action.rule().zone().orElseThrow(),
+          "Automatic action: " + action.reply(),
+          () ->
+              action.equals(control.get().effectiveActions().ofUnservedZones().get(action.zone())));
     }
   }
 
   /**
    * Each scan starts after the last row of the previous one, to skip the tombstones of deliveries
    * that were moved.
+   *
+   * @param continues checked before each batch
    */
-  private void reroute(String from, String to) throws InterruptedException {
+  private void reroute(String from, String to, String reason, BooleanSupplier continues)
+      throws InterruptedException {
+    if (stateMachine.counters().zones().getOrDefault(from, DeliveryCounts.ZERO).queued() == 0) {
+      return;
+    }
     List<DeliveryRef> batch = new ArrayList<>();
     byte[][] next = {ShardKeys.zoneFirst(from)};
     do {
+      if (!continues.getAsBoolean()) {
+        return;
+      }
       batch.clear();
       group
           .view()
@@ -493,7 +510,10 @@ final class ShardLeader implements AutoCloseable {
           && await(
                   Record.newBuilder()
                       .setReroute(
-                          RerouteDeliveries.newBuilder().setZone(to).addAllDeliveries(batch)))
+                          RerouteDeliveries.newBuilder()
+                              .setZone(to)
+                              .setReason(reason)
+                              .addAllDeliveries(batch)))
               .isEmpty()) {
         return;
       }

@@ -358,8 +358,7 @@ final class ShardStateMachine implements ReplicatedState {
         int moved = 0;
         for (DeliveryRef ref : record.getReroute().getDeliveriesList()) {
           Lane from = new Lane(ref.getZone(), ref.getDomain());
-          moved +=
-              deliveries.reroute(idOf(ref), from, record.getReroute().getZone(), batch) ? 1 : 0;
+          moved += deliveries.reroute(idOf(ref), from, record.getReroute(), batch) ? 1 : 0;
         }
         yield new ApplyResult.Accepted(at.index(), moved);
       }

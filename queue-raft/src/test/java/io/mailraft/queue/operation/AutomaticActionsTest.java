@@ -6,6 +6,7 @@ import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.queue.Queue;
@@ -13,6 +14,7 @@ import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.AutomaticActionState;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -84,6 +86,35 @@ class AutomaticActionsTest {
     }
     assertThat(windows.add(1, one, SECOND)).isEmpty();
     assertThat(windows.add(1, one.toBuilder().setSite("5999.example").build(), 0)).isPresent();
+  }
+
+  @Test
+  void a_receiver_is_unreachable_from_the_first_failure_after_its_last_answer() {
+    AutomationRule rule =
+        new AutomationRule(
+            Outage.UNREACHABLE,
+            1,
+            Duration.ofMinutes(1),
+            Action.CHANGE_ZONE,
+            Optional.of(Duration.ofHours(1)),
+            Optional.of("relay"));
+    RefusalCount failure =
+        count(1, 1, 0, 0).toBuilder().setRule(AutomaticActionState.stored(rule)).build();
+    RefusalReporter reporter = new RefusalReporter();
+    reporter.add(failure);
+    reporter.add(failure.toBuilder().clearRefusals().setReached(true).build());
+    reporter.add(failure);
+    List<RefusalCount> reported = new ArrayList<>();
+    reporter.flush(1, report -> reported.addAll(report.getCountsList()));
+    assertThat(reported).containsExactly(failure.toBuilder().setReached(true).build());
+
+    OutageTimers timers = new OutageTimers();
+    timers.onUnreachable(failure, 0);
+    timers.remove(reported.getFirst());
+    timers.onUnreachable(failure, 30 * SECOND);
+    timers.onUnreachable(failure, 80 * SECOND);
+    assertThat(timers.due(89 * SECOND)).isEmpty();
+    assertThat(timers.due(90 * SECOND)).containsExactly(failure);
   }
 
   @Test

@@ -85,14 +85,14 @@ const Actions = ({ items, onDone }) => html`
     <tbody>
       ${items.map(
         (item) => html`
-          <tr key=${[item.site, item.source, item.zone, item.action].join()}>
-            <th><a href=${link(["sites", item.site])}><${Text} value=${item.site} /></a></th>
+          <tr key=${[item.site, item.source, item.zone, item.action, item.category].join()}>
+            <th>${item.site ? html`<a href=${link(["sites", item.site])}><${Text} value=${item.site} /></a>` : "all"}</th>
             <td>${(ACTIONS[item.action] ?? (() => item.action))(item)}</td>
             <td>${item.zone || "all"}</td>
             <td class="reason"><${Text} class="reply" value=${item.reply} /></td>
             <td><${Time} at=${item.sinceMillis} /></td>
-            <td><${Time} at=${item.untilMillis} /></td>
-            <td><${SuspensionButton} kind="site" name=${item.site} suspended tone="small" onDone=${onDone} /></td>
+            <td>${item.untilMillis > 0 ? html`<${Time} at=${item.untilMillis} />` : "a node serves the zone"}</td>
+            <td>${item.site && html`<${SuspensionButton} kind="site" name=${item.site} suspended tone="small" onDone=${onDone} />`}</td>
           </tr>
         `,
       )}

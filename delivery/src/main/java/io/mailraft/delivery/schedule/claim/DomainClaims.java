@@ -30,6 +30,12 @@ public final class DomainClaims {
    */
   public volatile Optional<String> nextZone = Optional.empty();
 
+  /**
+   * Name of the site in automatic actions; empty unless it has a rule for {@code unreachable}. Read
+   * without the lock when outcomes are reported.
+   */
+  public volatile Optional<String> watchedSite = Optional.empty();
+
   /** The limit that was reported to {@link ClaimDemandListener}; empty if there is none. */
   public Optional<Integer> limit = Optional.empty();
 
