@@ -51,6 +51,7 @@ public final class ClusterNotices {
                 + obstacle);
       }
     }
+    all.addAll(queue.health().unequalSettings());
     queue
         .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));

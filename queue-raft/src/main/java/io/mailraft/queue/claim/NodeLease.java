@@ -24,11 +24,11 @@ import org.slf4j.LoggerFactory;
  * This node's lease. Requests and renews the lease, and checks its expiry by the node's own
  * monotonic clock (I5).
  *
- * <p>The term of a renewal is counted from the moment before the request, less a margin. So the
- * lease ends on this node before the control leader expires it. After a pause of the process, the
- * clock shows that the lease has ended. A renewal takes effect only after this node has applied the
- * log up to its entry. A node with a valid lease has therefore applied all earlier decisions of the
- * control group.
+ * <p>The term of a renewal is counted from the moment before the request, less a margin. The
+ * request for the lease names the term. So the lease ends on this node before the control leader
+ * expires it. After a pause of the process, the clock shows that the lease has ended. A renewal
+ * takes effect only after this node has applied the log up to its entry. A node with a valid lease
+ * has therefore applied all earlier decisions of the control group.
  */
 public final class NodeLease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeLease.class);
@@ -189,7 +189,10 @@ public final class NodeLease implements AutoCloseable {
     Record record =
         Record.newBuilder()
             .setJoinNode(
-                JoinNode.newBuilder().setName(name).setIncarnation(incarnation).setAddresses(sent))
+                JoinNode.newBuilder()
+                    .setName(name)
+                    .setIncarnation(incarnation)
+                    .setAddresses(sent.toBuilder().setLeaseTermMillis(term.toMillis())))
             .build();
     switch (control.submit(record, JOIN_TIMEOUT).get()) {
       case ApplyResult.Accepted(long index, long epoch) -> {

@@ -6,6 +6,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Task that expires leases on the leader of the control group: proposes the end of each lease that
- * was not renewed for its full duration.
+ * was not renewed for its full term. The term is that of the holder, because the settings of nodes
+ * can differ.
  *
  * <p><b>Why no node delivers under an expired lease (I5).</b> A node measures its term from before
  * it sends the renewal. The leader measures it from just before it proposes the renewal, and again
@@ -34,26 +36,21 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeaseExpirer implements RaftGroupHandle.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseExpirer.class);
+  private static final Duration INTERVAL = Duration.ofMillis(100);
 
   private final RaftGroupHandle group;
   private final ControlStateMachine stateMachine;
-  private final Duration leaseDuration;
   private final LongSupplier nanoClock;
-  private final Map<LeaseRef, Long> deadlines = new HashMap<>();
+  private final Map<LeaseRef, Long> renewedNanos = new HashMap<>();
   private boolean leading;
 
   /**
-   * @param leaseDuration duration of a lease after its last renewal
    * @param nanoClock monotonic time, nanoseconds
    */
   public LeaseExpirer(
-      RaftGroupHandle group,
-      ControlStateMachine stateMachine,
-      Duration leaseDuration,
-      LongSupplier nanoClock) {
+      RaftGroupHandle group, ControlStateMachine stateMachine, LongSupplier nanoClock) {
     this.group = group;
     this.stateMachine = stateMachine;
-    this.leaseDuration = leaseDuration;
     this.nanoClock = nanoClock;
   }
 
@@ -61,21 +58,20 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener {
   public void start(PeriodicTasks tasks) {
     stateMachine.onRenewal(renewal -> renewed(renewal.lease()));
     group.onLeadership(this);
-    Duration interval = Duration.ofMillis(Math.max(10, leaseDuration.toMillis() / 20));
     // A platform thread, because leases must also expire while virtual threads are stalled.
     tasks
         .group(Thread.ofPlatform().daemon().name("lease-expirer"))
-        .every("lease-expiry", interval, interval, this::expireLeases);
+        .every("lease-expiry", INTERVAL, INTERVAL, this::expireLeases);
   }
 
   @Override
   public synchronized void leading(long raftTerm) {
     leading = true;
-    deadlines.clear();
-    long deadline = nanoClock.getAsLong() + leaseDuration.toNanos();
+    renewedNanos.clear();
+    long now = nanoClock.getAsLong();
     for (NodeRecord node : stateMachine.current().nodes().values()) {
       if (node.live()) {
-        deadlines.put(ref(node), deadline);
+        renewedNanos.put(ref(node), now);
       }
     }
   }
@@ -83,38 +79,39 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener {
   @Override
   public synchronized void following(Optional<String> leader) {
     leading = false;
-    deadlines.clear();
+    renewedNanos.clear();
   }
 
   /** Called before this node, as the leader, proposes a record to the control group. */
   public synchronized void proposing(Record record) {
-    long deadline = nanoClock.getAsLong() + leaseDuration.toNanos();
+    long now = nanoClock.getAsLong();
     if (record.hasRenew()) {
       record
           .getRenew()
           .getLeasesList()
-          .forEach(lease -> deadlines.computeIfPresent(lease, (_, _) -> deadline));
+          .forEach(lease -> renewedNanos.computeIfPresent(lease, (_, _) -> now));
     } else if (record.hasJoinNode()) {
       // If the process that holds the lease joins again, it keeps the same lease.
       stateMachine
           .current()
           .node(record.getJoinNode().getName())
-          .ifPresent(node -> deadlines.computeIfPresent(ref(node), (_, _) -> deadline));
+          .ifPresent(node -> renewedNanos.computeIfPresent(ref(node), (_, _) -> now));
     }
   }
 
   private synchronized void renewed(LeaseRef lease) {
     if (leading) {
-      deadlines.put(lease, nanoClock.getAsLong() + leaseDuration.toNanos());
+      renewedNanos.put(lease, nanoClock.getAsLong());
     }
   }
 
   synchronized void expireLeases() {
-    for (LeaseRef lease : expiredLeases()) {
+    for (NodeRecord holder : expiredHolders()) {
+      LeaseRef lease = ref(holder);
       LOG.debug(
           "lease expired: no renewal node={} duration={} epoch={}",
           lease.getNode(),
-          leaseDuration,
+          holder.leaseTerm(),
           lease.getEpoch());
       var _ =
           group
@@ -131,28 +128,25 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener {
     }
   }
 
-  private List<LeaseRef> expiredLeases() {
+  private List<NodeRecord> expiredHolders() {
     if (!leading) {
       return List.of();
     }
-    ClusterState view = stateMachine.current();
+    List<NodeRecord> holders =
+        stateMachine.current().nodes().values().stream().filter(NodeRecord::live).toList();
+    renewedNanos.keySet().retainAll(holders.stream().map(LeaseExpirer::ref).toList());
     long now = nanoClock.getAsLong();
-    deadlines
-        .keySet()
-        .removeIf(
-            lease -> view.nodes().values().stream().noneMatch(node -> ref(node).equals(lease)));
-    // A lease that was created while this node became the leader may be missing from both the
-    // initial state and the events. Its term starts here.
-    view.nodes().values().stream()
-        .filter(NodeRecord::live)
-        .forEach(node -> deadlines.putIfAbsent(ref(node), now + leaseDuration.toNanos()));
-    List<LeaseRef> expired =
-        deadlines.entrySet().stream()
-            .filter(entry -> now - entry.getValue() >= 0)
-            .map(Map.Entry::getKey)
-            .toList();
-    // If the proposal is lost, it is repeated after the same time.
-    expired.forEach(lease -> deadlines.put(lease, now + leaseDuration.toNanos()));
+    List<NodeRecord> expired = new ArrayList<>();
+    for (NodeRecord holder : holders) {
+      // A lease that was created while this node became the leader may be missing from both the
+      // initial state and the events. Its term starts here.
+      long renewed = renewedNanos.computeIfAbsent(ref(holder), _ -> now);
+      if (now - renewed >= holder.leaseTerm().toNanos()) {
+        expired.add(holder);
+        // If the proposal is lost, it is repeated after another term.
+        renewedNanos.put(ref(holder), now);
+      }
+    }
     return expired;
   }
 

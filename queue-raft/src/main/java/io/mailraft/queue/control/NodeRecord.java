@@ -1,6 +1,7 @@
 package io.mailraft.queue.control;
 
 import io.mailraft.api.log.NodeAddresses;
+import java.time.Duration;
 
 /**
  * Node of the cluster.
@@ -40,6 +41,11 @@ public record NodeRecord(
   /** Returns the name that the node has or had in the cluster. */
   public String lastName() {
     return isFormer() ? name.substring(0, name.indexOf(FORMER)) : name;
+  }
+
+  /** Returns the term of the lease, which the process of the node has named when it joined. */
+  Duration leaseTerm() {
+    return Duration.ofMillis(addresses.getLeaseTermMillis());
   }
 
   /** Returns whether the node holds a lease. */

@@ -10,7 +10,7 @@ import io.mailraft.config.receiver.ReceiverSettings;
  * Settings of a node's queue.
  *
  * @param node settings of this node
- * @param cluster settings of the cluster, the same on every node
+ * @param cluster settings of the cluster
  * @param queue limits of the queue
  * @param receivers settings for receivers where the cluster document has none; they determine when
  *     a delivery expires that cannot be attempted

@@ -26,6 +26,7 @@ import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
+import io.mailraft.queue.health.SharedSettings;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.peer.PeerClient;
@@ -133,6 +134,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final DiskHealth diskHealth;
   private final CurrentSettings document;
   private final CutLinks cutLinks;
+  private final Map<String, String> sharedSettings;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
   /** Groups of the shards. The list can grow. */
@@ -162,6 +164,7 @@ public final class NodeReplicas implements AutoCloseable {
     this.traffic = traffic;
     faults = new NodeFaults(clock);
     document = assignments::settings;
+    sharedSettings = SharedSettings.of(settings);
     this.tasks = parentTasks.group();
     factory =
         new ShardFactory(
@@ -235,7 +238,7 @@ public final class NodeReplicas implements AutoCloseable {
             faults,
             reports,
             (node, group) -> members.list().hasReplica(node, groups.get(group).name()));
-    leases = new LeaseExpirer(groups.getFirst(), control, cluster.leaseTerm(), System::nanoTime);
+    leases = new LeaseExpirer(groups.getFirst(), control, System::nanoTime);
     own =
         new LocalPeer(
             groups,
@@ -548,12 +551,7 @@ public final class NodeReplicas implements AutoCloseable {
    * @throws IOException if its port cannot be used
    */
   public void start(NodeRequests requests, Consumer<Boolean> pauseLease) throws IOException {
-    own.serve(
-        requests.withHealth(
-            () ->
-                diskHealth.addTo(faults.report()).toBuilder()
-                    .putAllReaches(cutLinks.reaches())
-                    .build()));
+    own.serve(requests.withHealth(this::report));
     leases.start(tasks);
     upgrade.start();
     // A platform thread, because a node whose virtual threads are stalled must transfer its
@@ -580,6 +578,13 @@ public final class NodeReplicas implements AutoCloseable {
         "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
     host.start();
     diskHealth.start(tasks, upkeep, host::reclaimDiskSpace);
+  }
+
+  private HealthReport report() {
+    HealthReport.Builder report =
+        diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings);
+    report.putAllReaches(cutLinks.reaches());
+    return report.build();
   }
 
   private CompletableFuture<HealthReport> requestHealth(String node) {

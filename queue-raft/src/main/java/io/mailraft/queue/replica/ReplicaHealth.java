@@ -2,6 +2,7 @@ package io.mailraft.queue.replica;
 
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
+import io.mailraft.queue.health.SharedSettings;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.shard.Shard;
@@ -69,6 +70,11 @@ public final class ReplicaHealth {
   /** Returns what the members report about their health. */
   public HealthReports reports() {
     return replicas.reports();
+  }
+
+  /** Returns a notice for each setting that differs between the nodes, but must be equal. */
+  public List<String> unequalSettings() {
+    return SharedSettings.differences(replicas.members().addresses().keySet(), reports());
   }
 
   /** Returns the size of the databases' block cache, including the write buffers charged to it. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.JoinNode;
 import io.mailraft.api.log.LeaseRef;
+import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RenewLeases;
 import io.mailraft.queue.raft.ApplyResult;
@@ -33,7 +34,8 @@ class LeaseExpirerTest {
   private static final Duration TERM = Duration.ofMillis(400);
   private static final Record JOIN =
       Record.newBuilder()
-          .setJoinNode(JoinNode.newBuilder().setName("n1").setIncarnation(1))
+          .setJoinNode(
+              JoinNode.newBuilder().setName("n1").setIncarnation(1).setAddresses(withTerm(TERM)))
           .build();
 
   private final ControlStateMachine stateMachine = new ControlStateMachine();
@@ -161,6 +163,10 @@ class LeaseExpirerTest {
     }
   }
 
+  private static NodeAddresses withTerm(Duration term) {
+    return NodeAddresses.newBuilder().setLeaseTermMillis(term.toMillis()).build();
+  }
+
   private long join() {
     return ((ApplyResult.Accepted) group.propose(JOIN).join()).value();
   }
@@ -184,7 +190,7 @@ class LeaseExpirerTest {
   @Test
   void i5_a_lease_expires_a_full_term_after_its_last_renewal_and_not_before()
       throws InterruptedException {
-    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
     expirer.start(tasks);
     expirer.leading(1);
     long epoch = join();
@@ -195,6 +201,23 @@ class LeaseExpirerTest {
     assertThat(live()).isTrue();
     advance(Duration.ofMillis(1));
     await(() -> !live());
+  }
+
+  @Test
+  void i5_the_lease_of_a_restarted_node_expires_by_the_term_of_the_new_process() {
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
+    join();
+    Duration longer = TERM.multipliedBy(10);
+    JoinNode.Builder restarted =
+        JOIN.getJoinNode().toBuilder().setIncarnation(2).setAddresses(withTerm(longer));
+    group.propose(Record.newBuilder().setJoinNode(restarted).build()).join();
+    expirer.leading(1);
+    advance(longer.minusMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
+    advance(Duration.ofMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isFalse();
   }
 
   private static Record renewal(long epoch) {
@@ -216,7 +239,7 @@ class LeaseExpirerTest {
 
   /** The expirer is not started, so it only knows the record from the call before the proposal. */
   private void assertLeaseStaysLive(LongFunction<Record> again) {
-    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
     expirer.leading(1);
     Record record = again.apply(join());
     expirer.expireLeases();
@@ -239,7 +262,7 @@ class LeaseExpirerTest {
       throws InterruptedException {
     join();
     advance(TERM.multipliedBy(10));
-    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
     expirer.start(tasks);
     expirer.leading(2);
     expirer.expireLeases();
@@ -254,7 +277,7 @@ class LeaseExpirerTest {
   @Test
   void a_follower_expires_no_lease() {
     join();
-    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
     expirer.leading(1);
     expirer.following(Optional.empty());
     advance(TERM.multipliedBy(2));
@@ -264,7 +287,7 @@ class LeaseExpirerTest {
 
   @Test
   void i5_a_lease_without_an_event_expires_after_a_full_term() throws Exception {
-    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
     // Not started, so it gets no event for the new lease, as if the join was applied while this
     // node became the leader.
     expirer.leading(1);
@@ -280,7 +303,7 @@ class LeaseExpirerTest {
 
   @Test
   void a_failed_run_is_repeated() throws Exception {
-    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, TERM, nanos::get);
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
     expirer.start(tasks);
     expirer.leading(1);
     join();
