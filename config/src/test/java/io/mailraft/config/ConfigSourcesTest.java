@@ -11,6 +11,7 @@ import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -179,6 +180,8 @@ final class ConfigSourcesTest {
             "n2",
             "example",
             3,
+            Duration.ofSeconds(3),
+            Duration.ofMinutes(2),
             Map.of("n1", new HostPort("192.0.2.1", 7100), "n2", new HostPort("2001:db8::2", 7100)));
     received.write(data);
     Files.writeString(file, "node: { dataDir: " + data + " }\ncluster: { leaseTerm: 7s }");
@@ -194,6 +197,8 @@ final class ConfigSourcesTest {
     assertThat(loaded.config().node().id()).isEqualTo("n2");
     assertThat(cluster.name()).isEqualTo("example");
     assertThat(cluster.shards()).isEqualTo(3);
+    assertThat(cluster.electionTimeout()).isEqualTo(Duration.ofSeconds(3));
+    assertThat(cluster.leaseTerm()).isEqualTo(Duration.ofSeconds(7));
     assertThat(cluster.peers()).isEqualTo(received.peers());
     assertThat(cluster.tls()).contains(issued);
     assertThat(loaded.config().secretsKeyFile()).isEqualTo(data.resolve("secrets.key"));

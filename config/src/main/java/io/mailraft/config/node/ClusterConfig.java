@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The cluster that a node belongs to. Equal on every node.
+ * The cluster that a node belongs to.
  *
  * @param name name of the cluster; nodes reject connections from a cluster with another name
  * @param shards number of queue shards, 1 to 256

@@ -1,8 +1,10 @@
 package io.mailraft.config.node;
 
+import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -14,7 +16,13 @@ import java.util.stream.Collectors;
  * @param cluster name of the cluster
  * @param peers Raft address of every node by its id
  */
-public record MembershipFile(String node, String cluster, int shards, Map<String, HostPort> peers) {
+public record MembershipFile(
+    String node,
+    String cluster,
+    int shards,
+    Duration electionTimeout,
+    Duration leaseTerm,
+    Map<String, HostPort> peers) {
   private static final String NAME = "cluster.yaml";
 
   /** Returns the file in a data directory. */
@@ -33,6 +41,8 @@ public record MembershipFile(String node, String cluster, int shards, Map<String
         cluster:
           name: "%s"
           shards: %d
+          electionTimeout: %s
+          leaseTerm: %s
           peers:
         %s
         """
@@ -40,6 +50,8 @@ public record MembershipFile(String node, String cluster, int shards, Map<String
                 node,
                 cluster,
                 shards,
+                Durations.format(electionTimeout),
+                Durations.format(leaseTerm),
                 peers.entrySet().stream()
                     .map(peer -> "    \"%s\": \"%s\"".formatted(peer.getKey(), peer.getValue()))
                     .collect(Collectors.joining("\n"))));

@@ -97,6 +97,8 @@ public final class Admission implements NodeAdmission {
             .setNode(name)
             .setCluster(cluster.name())
             .setShards(members.shards())
+            .setElectionTimeoutMillis(cluster.electionTimeout().toMillis())
+            .setLeaseTermMillis(cluster.leaseTerm().toMillis())
             .setSecretsKey(secretsKey.text());
     for (Member member : members.list()) {
       if (member.state() != Member.State.REMOVED) {

@@ -19,6 +19,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -222,7 +223,13 @@ public final class ClusterJoin {
     Map<String, HostPort> peers = new TreeMap<>();
     response.getPeersMap().forEach((node, peer) -> peers.put(node, HostPort.parse(peer)));
     MembershipFile received =
-        new MembershipFile(response.getNode(), response.getCluster(), response.getShards(), peers);
+        new MembershipFile(
+            response.getNode(),
+            response.getCluster(),
+            response.getShards(),
+            Duration.ofMillis(response.getElectionTimeoutMillis()),
+            Duration.ofMillis(response.getLeaseTermMillis()),
+            peers);
     received.write(dataDirectory);
     return received;
   }
