@@ -225,7 +225,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             RecordCompatibility.withLevel(settings.addresses()),
             settings.cluster().leaseTerm(),
             System::nanoTime);
-    this.throttles = new ThrottleClient(replicas.controlClient(), replicas.control(), lease::held);
+    this.throttles =
+        new ThrottleClient(
+            replicas.controlClient(), replicas.control(), health().reports(), lease::held);
     this.quotaClient =
         new QuotaClient(
             replicas.controlClient(),

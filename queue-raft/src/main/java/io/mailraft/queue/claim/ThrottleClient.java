@@ -4,6 +4,7 @@ import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.link.SlotRequest;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.grants.SlotRequestThread;
+import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.replica.LeaderClient;
 import java.util.List;
@@ -22,10 +23,17 @@ public final class ThrottleClient implements AutoCloseable {
   public ThrottleClient(
       LeaderClient control,
       ControlStateMachine stateMachine,
+      HealthReports reports,
       Supplier<Optional<NodeLease.Lease>> held) {
     this.control = control;
     this.held = held;
     this.thread = new SlotRequestThread(this::send);
+    reports.addListener(
+        (_, report, _) -> {
+          if (report.hasThrottleTime()) {
+            thread.slots().onTime(report.getThrottleTime());
+          }
+        });
     stateMachine.onSends(
         decision ->
             held.get()

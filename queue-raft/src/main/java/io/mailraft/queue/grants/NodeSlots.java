@@ -1,6 +1,7 @@
 package io.mailraft.queue.grants;
 
 import io.mailraft.api.link.SlotRequest;
+import io.mailraft.api.link.ThrottleTime;
 import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
 import java.time.Duration;
@@ -39,6 +40,7 @@ public final class NodeSlots {
   private final Map<List<String>, Waiter> waiters = new HashMap<>();
   private final PriorityQueue<Timed> times = new PriorityQueue<>();
   private final Set<ThrottleCounterState> toRequest = new LinkedHashSet<>();
+  private final GrantDelays delays = new GrantDelays();
   private long lastRequest;
   private long sweptAt;
 
@@ -154,16 +156,26 @@ public final class NodeSlots {
    */
   synchronized void onDecision(GrantSlots decision, int node, long epoch) {
     long now = nanoClock.getAsLong();
+    long knownOffset = delays.minOffset(decision.getClockId(), now);
+    Optional<SlotGrant> last = Optional.empty();
     for (GrantedSlots grant : decision.getGrantsList()) {
       ThrottleCounterState slots = counterSlots.get(grant.getCounter());
-      if (grant.getNode() == node
-          && grant.getEpoch() == epoch
-          && slots != null
-          && slots.onGrant(grant, decision.getClockNanos(), now)) {
-        review(slots, now);
-        List.copyOf(slots.waiters).forEach(waiter -> schedule(waiter, now));
+      if (grant.getNode() == node && grant.getEpoch() == epoch && slots != null) {
+        Optional<SlotGrant> added =
+            slots.onGrant(grant, decision.getClockNanos(), knownOffset, now);
+        if (added.isPresent()) {
+          last = added;
+          review(slots, now);
+          List.copyOf(slots.waiters).forEach(waiter -> schedule(waiter, now));
+        }
       }
     }
+    last.ifPresent(delays::onGrant);
+  }
+
+  /** Records a reading of the throttle clock that has just arrived from the control leader. */
+  public synchronized void onTime(ThrottleTime time) {
+    delays.onTime(time, nanoClock.getAsLong());
   }
 
   /** Runs the scheduled checks that are due, and returns the resulting work. */
@@ -187,6 +199,8 @@ public final class NodeSlots {
       }
     }
     List<SlotRequest> requests = new ArrayList<>();
+    long answerNanos = delays.answerNanos();
+    long uncertaintyNanos = delays.uncertaintyNanos();
     for (ThrottleCounterState slots : toRequest) {
       int sends = (int) Math.min(SENDS_MAX, wanted(slots, now) - slots.left(now));
       if (sends > 0) {
@@ -197,6 +211,8 @@ public final class NodeSlots {
                 .setCounter(slots.counter)
                 .setRequestNumber(lastRequest)
                 .setSends(sends)
+                .setAnswerNanos(answerNanos)
+                .setUncertaintyNanos(uncertaintyNanos)
                 .build());
         scheduleCheck(slots, slots.mayRequestAt(now));
       }

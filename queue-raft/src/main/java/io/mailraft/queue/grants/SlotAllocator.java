@@ -33,6 +33,17 @@ final class SlotAllocator {
   /** Slots with a short validity are granted up to this time before they are due. */
   private static final long NOTICE_NANOS = Duration.ofMillis(250).toNanos();
 
+  /**
+   * Time in which a node must be able to use a slot in spite of its uncertainty about the clock.
+   */
+  private static final long USABLE_NANOS = Duration.ofMillis(30).toNanos();
+
+  /** Longest gap after a grant, so that one distant node cannot use up the rate of all nodes. */
+  private static final long GAP_MAX_NANOS = Duration.ofMillis(250).toNanos();
+
+  /** A grant lasts at least this many times its gap, if the node has that much mail. */
+  private static final int GAPS_PER_GRANT = 10;
+
   private static final int REVIEWS_MAX = 500;
 
   /** Maximum interval between two reviews of a counter, because the cluster document may change. */
@@ -149,13 +160,14 @@ final class SlotAllocator {
       return ofBudget(request, spacing, counter, spacing.budget().getAsLong());
     }
     long lateness = spacing.latenessNanos();
-    long oldest =
-        now
-            - (lateness - Math.min(lateness / 2, RESERVE_NANOS))
-            + Math.max(0, NOTICE_NANOS - lateness / 2);
-    long first = Math.max(counter.next, oldest);
+    // The first slot must outlast the commit of its grant. A node with a slower disk than the limit
+    // gets no more time, because the slots before its first one would be lost to all nodes.
+    long commitNanos = 2 * Math.clamp(request.demand().getAnswerNanos(), 0, AHEAD_NANOS / 2);
+    long validNanos = Math.max(Math.clamp(lateness / 2, NOTICE_NANOS, RESERVE_NANOS), commitNanos);
+    long first = Math.max(counter.next, now + validNanos - lateness);
     long ahead = Math.max(0, now + AHEAD_NANOS - first) / spacing.spacingNanos();
-    long part = counter.part(request.node(), ahead);
+    long least = Math.ceilDiv(GAPS_PER_GRANT * gapNanos(request, spacing), spacing.spacingNanos());
+    long part = Math.max(least, counter.part(request.node(), ahead));
     int count = (int) Math.clamp(part, 1L, Math.max(1L, request.demand().getSends()));
     return Optional.of(give(request, spacing, counter, first, count));
   }
@@ -179,7 +191,8 @@ final class SlotAllocator {
 
   private static GrantedSlots.Builder give(
       Request request, SlotSpacing spacing, Counter counter, long first, int count) {
-    counter.next = first + count * spacing.spacingNanos();
+    long gapNanos = gapNanos(request, spacing);
+    counter.next = first + count * spacing.spacingNanos() + gapNanos;
     return GrantedSlots.newBuilder()
         .setCounter(request.demand().getCounter())
         .setNode(request.node())
@@ -188,7 +201,17 @@ final class SlotAllocator {
         .setFirstNanos(first)
         .setSpacingNanos(spacing.spacingNanos())
         .setCount(count)
+        .setGapNanos(gapNanos)
         .setLatenessNanos(spacing.latenessNanos());
+  }
+
+  /** Returns the gap that a node needs after its slots. See {@link SlotGrant}. */
+  private static long gapNanos(Request request, SlotSpacing spacing) {
+    long missing =
+        request.demand().getUncertaintyNanos()
+            + USABLE_NANOS
+            - SlotGrant.toleranceNanos(spacing.latenessNanos());
+    return missing > GAP_MAX_NANOS ? 0 : Math.max(0, missing);
   }
 
   /**

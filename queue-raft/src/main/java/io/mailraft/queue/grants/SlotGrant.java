@@ -7,6 +7,10 @@ import io.mailraft.api.log.GrantedSlots;
  * the decision after the node's request and before its answer arrived. These two times give a lower
  * and an upper bound on the difference between the throttle clock and the node's monotonic clock.
  * Guarded by the lock of {@link NodeSlots}.
+ *
+ * <p>If the bounds are far apart, no slot is certainly valid at any time. The leader then leaves a
+ * gap after the slots, and the upper bound is lowered by it. All slots of the grant can so be late
+ * by the same time, which changes no distance between them (I7).
  */
 final class SlotGrant {
   /**
@@ -17,12 +21,14 @@ final class SlotGrant {
   private final long spacing;
   private final long lateness;
 
-  /** Lower bound on the throttle clock minus the node's clock, from the arrival of the grant. */
+  /** Lower bound on the throttle clock minus the node's clock, from the arrival of a reading. */
   private final long minOffset;
 
   /** Upper bound on the same difference, from the time of the request. */
   private final long maxOffset;
 
+  private final long answerNanos;
+  private final long uncertaintyNanos;
   private long first;
   private int count;
 
@@ -31,15 +37,45 @@ final class SlotGrant {
    * @param requestedNanos node's clock before the request. The decision was made later, at least by
    *     the time that the request waited at the leader
    * @param receivedNanos node's clock after the decision
+   * @param knownOffset lower bound from {@link GrantDelays#minOffset}
    */
-  SlotGrant(GrantedSlots grant, long clockNanos, long requestedNanos, long receivedNanos) {
+  SlotGrant(
+      GrantedSlots grant,
+      long clockNanos,
+      long requestedNanos,
+      long receivedNanos,
+      long knownOffset) {
     this.spacing = grant.getSpacingNanos();
-    long fullLateness = grant.getLatenessNanos();
-    this.lateness = fullLateness - Math.min(fullLateness / 5, MARGIN_NANOS_MAX);
-    this.minOffset = clockNanos - receivedNanos;
-    this.maxOffset = clockNanos - requestedNanos - grant.getWaitedNanos();
+    this.lateness = toleranceNanos(grant.getLatenessNanos());
+    long lower = clockNanos - receivedNanos;
+    long upper = clockNanos - requestedNanos - grant.getWaitedNanos();
+    // The bounds contradict each other if a monotonic clock has paused since the earlier reading.
+    this.minOffset = knownOffset <= upper ? Math.max(lower, knownOffset) : lower;
+    this.answerNanos = Math.max(0, upper - lower);
+    this.uncertaintyNanos = Math.max(0, upper - minOffset);
+    this.maxOffset = upper - Math.min(grant.getGapNanos(), uncertaintyNanos);
     this.first = grant.getFirstNanos();
     this.count = grant.getCount();
+  }
+
+  /** Returns the part of the validity of a slot in which a node may use it. */
+  static long toleranceNanos(long latenessNanos) {
+    return latenessNanos - Math.min(latenessNanos / 5, MARGIN_NANOS_MAX);
+  }
+
+  /** Returns how long after its time this node may use a slot. */
+  long toleranceNanos() {
+    return lateness;
+  }
+
+  /** Returns the duration of the request, without its wait for the decision. */
+  long answerNanos() {
+    return answerNanos;
+  }
+
+  /** Returns the distance between the bounds on the throttle clock. */
+  long uncertaintyNanos() {
+    return uncertaintyNanos;
   }
 
   /** Removes expired slots. */
@@ -61,11 +97,6 @@ final class SlotGrant {
   void drop(int slots) {
     first += slots * spacing;
     count -= slots;
-  }
-
-  /** Returns how long after its time this node may use a slot. */
-  long toleranceNanos() {
-    return lateness;
   }
 
   /** Returns the number of remaining slots. */

@@ -72,7 +72,8 @@ public final class SlotGranter implements DecisionBatcher.Decider<RequestSlots> 
     GrantSlots decision = allocator.decide(first, clock.read(), nowNanos);
     first.clear();
     return decision.getGrantsCount() > 0 || decision.getForgottenCount() > 0
-        ? Optional.of(Record.newBuilder().setGrantSlots(decision).build())
+        ? Optional.of(
+            Record.newBuilder().setGrantSlots(decision.toBuilder().setClockId(clock.id())).build())
         : Optional.empty();
   }
 

@@ -91,7 +91,10 @@ public final class SlotTable {
       LeaseRef lease =
           LeaseRef.newBuilder().setNode(grant.getNode()).setEpoch(grant.getEpoch()).build();
       if (grant.getFirstNanos() >= before && live.test(lease)) {
-        long after = grant.getFirstNanos() + grant.getCount() * grant.getSpacingNanos();
+        long after =
+            grant.getFirstNanos()
+                + grant.getCount() * grant.getSpacingNanos()
+                + grant.getGapNanos();
         next.put(grant.getCounter(), after);
         batch.put(
             SLOTS,

@@ -1,5 +1,8 @@
 package io.mailraft.queue.grants;
 
+import io.mailraft.api.link.ThrottleTime;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
@@ -20,6 +23,7 @@ public final class ThrottleClock {
   private long takeoverNanos;
   private long takeoverAt;
   private boolean leading;
+  private long id;
 
   /**
    * @param nanoClock monotonic time, nanoseconds
@@ -40,11 +44,24 @@ public final class ThrottleClock {
     leading = false;
     takeoverNanos = read();
     takeoverAt = nanoClock.getAsLong();
+    id = ThreadLocalRandom.current().nextLong();
     leading = true;
   }
 
   synchronized void follow() {
     leading = false;
+  }
+
+  /** Returns the reading for other nodes; empty unless this node is the leader. */
+  public synchronized Optional<ThrottleTime> time() {
+    return leading
+        ? Optional.of(ThrottleTime.newBuilder().setClockId(id).setNanos(read()).build())
+        : Optional.empty();
+  }
+
+  /** Returns the id of this node's last leadership. Only readings with one id are comparable. */
+  synchronized long id() {
+    return id;
   }
 
   /** Returns the reading of the clock in nanoseconds. */

@@ -3,6 +3,7 @@ package io.mailraft.queue.grants;
 import io.mailraft.api.log.GrantedSlots;
 import java.util.ArrayDeque;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -81,21 +82,21 @@ final class ThrottleCounterState {
   }
 
   /**
-   * Adds the slots of a grant, even if the answer is late. Returns false if the grant does not
-   * answer an open request of this node.
+   * Adds the slots of a grant, even if the answer is late. Returns an empty result if the grant
+   * does not answer an open request of this node.
    */
-  boolean onGrant(GrantedSlots grant, long clockNanos, long now) {
+  Optional<SlotGrant> onGrant(GrantedSlots grant, long clockNanos, long knownOffset, long now) {
     for (SlotRequest request : requests) {
       if (request.number() == grant.getRequestNumber()) {
         requests.remove(request);
         unanswered = 0;
-        SlotGrant slotGrant = new SlotGrant(grant, clockNanos, request.at(), now);
+        SlotGrant slotGrant = new SlotGrant(grant, clockNanos, request.at(), now, knownOffset);
         grants.add(slotGrant);
         usableForFutureMail = slotGrant.toleranceNanos() >= KEPT_NANOS;
-        return true;
+        return Optional.of(slotGrant);
       }
     }
-    return false;
+    return Optional.empty();
   }
 
   /** Returns whether no slots are left and several consecutive requests were not answered. */

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -30,6 +31,18 @@ public final class HealthReports {
   /** Nodes with an open request. They get no second one, so requests cannot pile up. */
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+
+  /** Receiver of each report at its arrival. It must not block. */
+  public interface Listener {
+    /**
+     * Called on the thread that completes the request.
+     *
+     * @param requestedNanos monotonic time before the node has created the report
+     */
+    void onReport(String node, HealthReport report, long requestedNanos);
+  }
+
   /**
    * A report with its time.
    *
@@ -45,6 +58,10 @@ public final class HealthReports {
       Function<String, CompletableFuture<HealthReport>> request, LongSupplier nanoClock) {
     this.request = request;
     this.nanoClock = nanoClock;
+  }
+
+  public void addListener(Listener listener) {
+    listeners.add(listener);
   }
 
   /** Requests new reports from the members. Called once per {@link #INTERVAL}. */
@@ -64,6 +81,10 @@ public final class HealthReports {
                         reports.remove(node);
                       }
                       asked.remove(node);
+                      if (failure == null) {
+                        listeners.forEach(
+                            listener -> listener.onReport(node, report, requestedNanos));
+                      }
                     });
       }
     }

@@ -584,6 +584,7 @@ public final class NodeReplicas implements AutoCloseable {
     HealthReport.Builder report =
         diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings);
     report.putAllReaches(cutLinks.reaches());
+    control.clock().time().ifPresent(report::setThrottleTime);
     return report.build();
   }
 

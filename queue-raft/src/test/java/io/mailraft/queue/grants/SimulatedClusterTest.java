@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.Rate;
 import io.mailraft.queue.grants.SlotSimulation.Faults;
+import io.mailraft.queue.grants.SlotSimulation.Latency;
 import io.mailraft.queue.grants.SlotSimulation.Plant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -58,6 +59,7 @@ final class SimulatedClusterTest {
       List<Long> sends =
           new SlotSimulation(
                   seed, 3, SlotSpacing.of(rate, burst), new Faults(4000, seed % 2 == 0, Plant.NONE))
+              .with(new Latency(seed % 3 * 70, seed % 5 * 30))
               .run(60);
       assertThat(sends).as("seed %d", seed).isNotEmpty();
       assertThat(excess(sends, rate, burst)).as("seed %d", seed).isLessThanOrEqualTo(1e-9);
@@ -71,10 +73,16 @@ final class SimulatedClusterTest {
   }
 
   private static double use(Rate rate, int burst, int nodes, SlotSimulation.Mail mail, long seed) {
+    return use(rate, burst, nodes, mail, seed, new Latency(0, 0));
+  }
+
+  private static double use(
+      Rate rate, int burst, int nodes, SlotSimulation.Mail mail, long seed, Latency latency) {
     long seconds = Math.max(20, (long) (100 * rate.spacingNanos() / 1e9));
     List<Long> sends =
         new SlotSimulation(
                 seed, nodes, SlotSpacing.of(rate, burst), new Faults(0, false, Plant.NONE), mail)
+            .with(latency)
             .run(seconds);
     assertThat(excess(sends, rate, burst)).as("%d nodes", nodes).isLessThanOrEqualTo(1e-9);
     return sends.size() * rate.spacingNanos() / (seconds * 1e9);
@@ -125,6 +133,50 @@ final class SimulatedClusterTest {
             .isGreaterThanOrEqualTo(0.95);
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1/minute, 1",
+    "20/minute, 1",
+    "1/second, 1",
+    "1/second, 2",
+    "10/second, 2",
+    "10/second, 11",
+    "100/second, 11",
+    "100/second, 101",
+    "1000/second, 1001"
+  })
+  void i7_i14_most_of_a_rate_is_used_with_slow_commits(String text, int burst) {
+    Rate rate = Rate.parse(text);
+    for (Latency latency :
+        List.of(
+            new Latency(40, 0), new Latency(80, 0), new Latency(0, 100), new Latency(40, 100))) {
+      for (int nodes : new int[] {1, 3, 5}) {
+        for (long seed = 1; seed <= 3; seed++) {
+          assertThat(use(rate, burst, nodes, backlog(nodes, rate), seed, latency))
+              .as("%s, %d nodes, seed %d", latency, nodes, seed)
+              .isGreaterThanOrEqualTo(0.8);
+        }
+      }
+    }
+  }
+
+  /** Without a backlog, no slots are granted ahead. So each must last until its grant arrives. */
+  @Test
+  void i14_single_messages_pass_a_throttle_with_slow_commits() {
+    SlotSpacing spacing = SlotSpacing.of(Rate.parse("5/second"), 1);
+    List<Long> sends =
+        new SlotSimulation(
+                1,
+                1,
+                spacing,
+                new Faults(0, false, Plant.NONE),
+                new SlotSimulation.Mail.Backlog(0, 0))
+            .with(new Latency(0, 300))
+            .run(100);
+    // A message arrives every 0.9 s.
+    assertThat(sends).hasSizeGreaterThan(95);
   }
 
   /** A burst that lasts as long as an election compensates for the lost time. */

@@ -35,7 +35,9 @@ final class SlotSimulation {
   private int leader;
   private long term;
   private long decidedAt = -DECISION_INTERVAL;
+  private long committedAt;
   private boolean deciding;
+  private Latency latency = new Latency(0, 0);
 
   /**
    * Simulated faults.
@@ -45,6 +47,14 @@ final class SlotSimulation {
    * @param plant seeded bug, which the test must detect
    */
   record Faults(long leaderMillis, boolean slow, Plant plant) {}
+
+  /**
+   * Delays in addition to the usual ones.
+   *
+   * @param roundTripMillis between any two nodes
+   * @param fsyncMillis duration of each fsync; an entry can also wait for that of an earlier one
+   */
+  record Latency(long roundTripMillis, long fsyncMillis) {}
 
   /** Waiting mail on the nodes. */
   sealed interface Mail {
@@ -133,7 +143,11 @@ final class SlotSimulation {
       if (random.nextInt(50) == 0 && faults.slow()) {
         return;
       }
-      at(now + delay(), () -> answer(this, requests));
+      at(now + delay() + toLeader(), () -> answer(this, requests));
+    }
+
+    private long toLeader() {
+      return number == leader ? 0 : latency.roundTripMillis() * MILLI / 2;
     }
 
     private void apply() {
@@ -202,7 +216,18 @@ final class SlotSimulation {
       at(now + 300 * MILLI + random.nextLong(1200 * MILLI), this::trickle);
     }
 
+    /** Receives the health report of the leader, once a second. */
+    private void readClock() {
+      nodes
+          .get(leader)
+          .clock
+          .time()
+          .ifPresent(time -> at(now + delay() + toLeader(), () -> nodeSlots.onTime(time)));
+      at(now + 1000 * MILLI, this::readClock);
+    }
+
     private void begin() {
+      readClock();
       switch (mail) {
         case Mail.Random() -> send();
         case Mail.Backlog(int busy, int held) when number < busy -> claim(held);
@@ -235,6 +260,16 @@ final class SlotSimulation {
     }
   }
 
+  SlotSimulation with(Latency added) {
+    latency = added;
+    return this;
+  }
+
+  /** Returns a random part of the duration of an fsync. */
+  private long restOfFsync() {
+    return latency.fsyncMillis() == 0 ? 0 : random.nextLong(latency.fsyncMillis() * MILLI);
+  }
+
   private long delay() {
     long usual = random.nextLong(20 * MILLI);
     return faults.slow() && random.nextInt(30) == 0 ? usual + random.nextLong(2000 * MILLI) : usual;
@@ -251,7 +286,7 @@ final class SlotSimulation {
     demands.forEach(asked -> requests.add(new SlotAllocator.Request(asker.number, 1, asked, now)));
     if (!deciding) {
       deciding = true;
-      at(Math.max(now, decidedAt + DECISION_INTERVAL), this::decide);
+      at(Math.max(Math.max(now, committedAt), decidedAt + DECISION_INTERVAL), this::decide);
     }
   }
 
@@ -263,10 +298,15 @@ final class SlotSimulation {
       return;
     }
     decidedAt = now;
-    GrantSlots decision = leading.allocator.get().decide(requests, leading.clock.read(), now);
+    GrantSlots decision =
+        leading.allocator.get().decide(requests, leading.clock.read(), now).toBuilder()
+            .setClockId(leading.clock.id())
+            .build();
     requests.clear();
+    committedAt =
+        now + delay() + (latency.roundTripMillis() + latency.fsyncMillis()) * MILLI + restOfFsync();
     at(
-        now + delay(),
+        committedAt,
         () -> {
           // A decision that was not committed before the leader failed is lost.
           if (term == inTerm) {
@@ -279,7 +319,7 @@ final class SlotSimulation {
     log.add(decision);
     nodes.get(leader).apply();
     for (Node node : nodes) {
-      at(now + delay(), node::apply);
+      at(now + delay() + node.toLeader() + restOfFsync(), node::apply);
     }
   }
 
@@ -287,6 +327,7 @@ final class SlotSimulation {
     nodes.get(leader).clock.follow();
     nodes.get(leader).allocator = Optional.empty();
     requests.clear();
+    committedAt = now;
     term++;
     // Either a failure or a transfer of the leadership.
     long election =

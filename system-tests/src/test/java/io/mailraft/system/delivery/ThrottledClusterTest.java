@@ -1,14 +1,17 @@
 package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.ZoneRun;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.faults.SyscallFault;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -80,6 +83,43 @@ class ThrottledClusterTest {
         assertThat(ZoneRun.excess(times, RATE, BURST)).as(domain).isLessThanOrEqualTo(0);
       }
     }
+  }
+
+  @Test
+  @Tag("long")
+  void i7_i14_a_throttle_with_a_burst_of_one_lets_mail_pass_with_slow_disks() throws Exception {
+    Optional<String> reason = SyscallFault.unavailable();
+    assumeTrue(reason.isEmpty(), () -> reason.orElse(""));
+    String document =
+        """
+        zones: { default: { connections: 20, host: 127.0.0.1, port: ${port} } }
+        receivers:
+          slow.example: { rate: 1/second, burst: 1 }
+        """;
+    try (ZoneRun run = ZoneRun.start(3, document);
+        SyscallFault _ = slowDisk(run, 0);
+        SyscallFault _ = slowDisk(run, 1);
+        SyscallFault _ = slowDisk(run, 2)) {
+      run.queue("slow.example", 200);
+      for (int step = 1; step <= 4; step++) {
+        int expected = 10 * step;
+        Await.until(
+            ClusterRun.TIMEOUT,
+            expected + " deliveries",
+            () -> run.arrived("slow.example") >= expected);
+      }
+      List<Long> times =
+          run.sends.getOrDefault("slow.example", List.of()).stream().sorted().toList();
+      System.err.printf(
+          "used part of the rate: %.2f%n",
+          (times.size() - 1) * 1e9 / (times.getLast() - times.getFirst()));
+      assertThat(ZoneRun.excess(times, 1, 1)).isLessThanOrEqualTo(0);
+    }
+  }
+
+  private static SyscallFault slowDisk(ZoneRun run, int node) throws Exception {
+    return SyscallFault.slow(
+        run.cluster.nodes().get(node).pid(), "fdatasync", Duration.ofMillis(100));
   }
 
   /** Checks for head-of-line blocking. */
