@@ -8,6 +8,7 @@ import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.NodeRecord;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +30,7 @@ class UnequalSettingsTest {
           "new lease on n1",
           () -> other.cluster().node("n3").filter(node -> node.epoch() == epoch).isPresent());
 
-      holder.setStalled(true);
+      holder.health().faults().watch(FaultCause.STALLED, () -> Optional.of("test"));
       await(
           "end of the lease", () -> other.cluster().node("n3").filter(NodeRecord::live).isEmpty());
       assertThat(holder.leaseAlive(epoch)).as("the holder still uses its lease").isFalse();
