@@ -26,7 +26,6 @@ import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.SecurityModule;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +73,7 @@ public final class AdminModule {
     this.delivery = delivery;
     this.version = version;
     this.optionNotice = optionNotice;
-    this.audit = new AuditEntries(queue.entries(), InstantSource.system(), context.node());
+    this.audit = new AuditEntries(queue.entries(), context.clock(), context.node());
     this.recipientProbe =
         new RecipientProbe(context.node(), probes, delivery, queue, context.router());
     HeloNames heloNames = new HeloNames(context.node(), context.helo(), queue.entries());
@@ -119,7 +118,7 @@ public final class AdminModule {
                 policy.hooks()::acquire,
                 policy.access(),
                 context.clock()),
-            InstantSource.system());
+            context.clock());
     return new AdminServices(
         List.of(
             new ClusterService(
@@ -139,7 +138,7 @@ public final class AdminModule {
                 recipientProbe,
                 context.replies(),
                 rewritingTrial()),
-            new QueueAdminService(queue, InstantSource.system()),
+            new QueueAdminService(queue, context.clock()),
             new NodeService(
                 queue.drains(),
                 queue.members(),
@@ -150,7 +149,7 @@ public final class AdminModule {
             backups,
             new SuppressionService(policy.suppressionList()),
             traffic,
-            new WebhookService(webhooks, queue, InstantSource.system()),
+            new WebhookService(webhooks, queue, context.clock()),
             new AccountService(
                 policy.access().accounts(), policy.access().sessions(), audit, context.config())),
         audit,
@@ -162,7 +161,7 @@ public final class AdminModule {
         context.config().smtp().getFirst(),
         queue::settings,
         policy.hooks()::rewriting,
-        document -> SrsSenders.of(document, security.secrets(), InstantSource.system()));
+        document -> SrsSenders.of(document, security.secrets(), context.clock()));
   }
 
   private List<String> notices() {

@@ -36,7 +36,6 @@ import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.Router;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,7 +85,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             queue.actions(),
             new SuspensionTargets(queue::settings, queue::cluster),
             queue.selectionOperations(),
-            InstantSource.system());
+            queue.clusterClock());
   }
 
   @Override
@@ -212,7 +211,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void quota(QuotaRequest request, StreamObserver<QuotaResponse> observer) {
-    respond(observer, () -> new QuotaRpc(queue, InstantSource.system()).handle(request));
+    respond(observer, () -> new QuotaRpc(queue, queue.clusterClock()).handle(request));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.mailraft.delivery;
 import io.mailraft.config.node.DeliveryConfig;
 import io.mailraft.config.node.DnsConfig;
 import java.net.InetAddress;
+import java.time.InstantSource;
 import java.util.List;
 
 /**
@@ -17,6 +18,7 @@ import java.util.List;
  *     owner of any domain could then have mail sent to services of this machine
  * @param tls certificate authorities, MTA-STS policies and secrets
  * @param returnPaths envelope senders that identify deliveries
+ * @param clock time of the cluster
  */
 public record DeliverySettings(
     DeliveryConfig delivery,
@@ -25,7 +27,8 @@ public record DeliverySettings(
     String helo,
     boolean loopbackMx,
     TlsSettings tls,
-    ReturnPaths returnPaths) {
+    ReturnPaths returnPaths,
+    InstantSource clock) {
 
   public DeliverySettings {
     localAddresses = List.copyOf(localAddresses);

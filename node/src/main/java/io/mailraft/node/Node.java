@@ -133,6 +133,7 @@ public final class Node implements AutoCloseable {
    * @param sink next hop of all mail, instead of those that the cluster document defines
    * @param directory directory of the settings, which can have the subdirectories {@code keys} for
    *     DKIM keys and {@code plugins}
+   * @param wall clock of this machine
    * @param logs logging of the process
    * @param onFatalError called once with a failure after which the process must end
    * @throws IOException if the data directory, the users file or a certificate cannot be used
@@ -141,7 +142,7 @@ public final class Node implements AutoCloseable {
       LoadedConfig loaded,
       Optional<HostPort> sink,
       Path directory,
-      InstantSource clock,
+      InstantSource wall,
       LoggingSetup logs,
       Consumer<Throwable> onFatalError)
       throws IOException {
@@ -159,7 +160,8 @@ public final class Node implements AutoCloseable {
     this.token = AdminToken.create(config.node().dataDir());
     this.tasks = new PeriodicTasks(new FatalErrorHandler(onFatalError), new TaskMetrics(metrics));
     this.background = tasks.group();
-    this.queue = Queue.open(settings(config), clock, tasks, onFatalError);
+    this.queue = Queue.open(settings(config), wall, tasks, onFatalError);
+    InstantSource clock = queue.clusterClock();
     NodeContext context =
         new NodeContext(config, queue, router::get, replies, background, clock, metrics);
     this.adapter = new QueueDeliveryAdapter(queue);
@@ -229,7 +231,8 @@ public final class Node implements AutoCloseable {
                 new ReplicatedStsPolicies(queue.entries(), context.clock()),
                 HTTPS_PORT,
                 security.secrets()),
-            new EnvelopeSenders(returnPaths, forwarded)),
+            new EnvelopeSenders(returnPaths, forwarded),
+            context.clock()),
         new QueueConnection(
             adapter,
             queue::leaseAlive,

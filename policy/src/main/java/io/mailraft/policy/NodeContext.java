@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * @param router returns the routing rules and zones of the current cluster document
  * @param replies classifies the replies of remote hosts by the current cluster document
  * @param tasks runner of periodic tasks, which is stopped at the beginning of the node's stop
- * @param clock wall clock
+ * @param clock time of the cluster
  */
 public record NodeContext(
     MailraftConfig config,

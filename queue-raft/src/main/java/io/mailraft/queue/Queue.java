@@ -154,43 +154,46 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   /**
    * Opens the databases and logs. Opens no port, and does not join the cluster yet.
    *
+   * @param wall clock of this machine
    * @param tasks runner that must not be stopped before this queue is closed
    * @param broken called once, with the error, if a replica has failed; the process should then
    *     exit
    * @throws IOException if the data directory cannot be used; the message contains the remedy
    */
   public static Queue open(
-      QueueSettings settings, InstantSource clock, PeriodicTasks tasks, Consumer<Throwable> broken)
+      QueueSettings settings, InstantSource wall, PeriodicTasks tasks, Consumer<Throwable> broken)
       throws IOException {
-    return new Queue(settings, clock, tasks, broken);
+    return new Queue(settings, wall, tasks, broken);
   }
 
   private Queue(
-      QueueSettings settings, InstantSource clock, PeriodicTasks tasks, Consumer<Throwable> broken)
+      QueueSettings settings, InstantSource wall, PeriodicTasks tasks, Consumer<Throwable> broken)
       throws IOException {
     this.settings = settings;
-    this.clock = clock;
+
     this.tasks = tasks.group();
     this.disk = new DiskSpaceMonitor(settings.node().dataDir(), settings.queue().minFreeBytes());
     // Must be first: the code below creates the directory that marks the data directory as used.
     IdHighWaterMark idMark =
         IdHighWaterMark.open(
             settings.node().dataDir().resolve("ids"),
-            Files.exists(NodeReplicas.directory(settings)),
-            clock.millis());
+            Files.exists(NodeReplicas.directory(settings)));
     this.traffic = TrafficFile.open(settings.node().dataDir().resolve("traffic"));
     ControlStateMachine control = new ControlStateMachine();
     this.assignments = new AssignmentFollower(control, settings.node().id());
     this.replicas =
         new NodeReplicas(
-            settings, clock, disk, control, assignments, traffic.history(), tasks, broken);
+            settings, wall, disk, control, assignments, traffic.history(), tasks, broken);
+    this.clock = replicas.clock();
     this.documents = new ClusterDocuments(replicas.controlClient(), replicas.control());
     this.entries = new KeyValueStore(replicas.controlClient(), replicas.control());
     this.confirmation =
         new DocumentConfirmation(
             entries,
             documents,
-            new GroupClock(clock, () -> replicas.groups().getFirst().applied().stampMillis()));
+            new GroupClock(
+                replicas.clock().forLogs(),
+                () -> replicas.groups().getFirst().applied().stampMillis()));
     this.suspensions = new Suspensions(replicas.control(), entries, clock);
     this.actions =
         new AutomaticActions(
@@ -245,7 +248,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
                 task -> Thread.ofVirtual().name("ids").start(task));
     this.uploads = new UploadFactory(replicas, disk, ids, clock, settings.queue().submitTimeout());
     this.notifications =
-        new Notifications(replicas, uploads, clock, settings.queue().submitTimeout());
+        new Notifications(
+            replicas, uploads, replicas.clock().forLogs(), settings.queue().submitTimeout());
   }
 
   /** Creates the receiver of claims and the reporter of outcomes for the next shard. */
@@ -380,8 +384,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    * expired anyway.
    */
   private void join() {
-    long deadline = System.nanoTime() + settings.cluster().leaseTerm().toNanos();
     try {
+      replicas.awaitClock(); // Message ids and new mail need the right time.
+      long deadline = System.nanoTime() + settings.cluster().leaseTerm().toNanos();
       while (journal.openCount() > 0 && System.nanoTime() - deadline < 0) {
         TimeUnit.MILLISECONDS.sleep(10); // Polling is enough for a single wait at startup.
       }
@@ -707,9 +712,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     replicas.host().admit(admission);
   }
 
-  /** Returns the clock of the cluster: it is not behind the last entry of the control group. */
+  /** Returns the time of the cluster, which a wrong clock of this machine does not change. */
   public InstantSource clusterClock() {
-    return new GroupClock(clock, () -> replicas.groups().getFirst().applied().stampMillis());
+    return clock;
   }
 
   /** Returns the certificates for connections between nodes; empty without TLS. */

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -56,6 +57,7 @@ public final class QueueCluster implements AutoCloseable {
   private final Map<String, Queue> running = new LinkedHashMap<>();
   private final Map<String, Sink> sinks = new LinkedHashMap<>();
   private final AtomicLong skippedMillis = new AtomicLong();
+  private final Map<String, Duration> clockErrors = new ConcurrentHashMap<>();
   private Duration submitTimeout = Duration.ofSeconds(20);
   private Duration leaseTerm = LEASE_TERM;
   private Duration uploadTimeout = Duration.ofMinutes(10);
@@ -203,7 +205,7 @@ public final class QueueCluster implements AutoCloseable {
         "zones: {}");
   }
 
-  /** Returns the time of all nodes. */
+  /** Returns the time of all nodes whose clock has no error. */
   public Instant now() {
     return Instant.now().plusMillis(skippedMillis.get());
   }
@@ -213,11 +215,21 @@ public final class QueueCluster implements AutoCloseable {
     skippedMillis.addAndGet(time.toMillis());
   }
 
+  /** Sets by how much the clock of a node is ahead. */
+  public void setClockError(String node, Duration error) {
+    clockErrors.put(node, error);
+  }
+
   /** Starts a node. Does not wait until it has joined. */
   public Queue open(String node) throws IOException {
     Files.createDirectories(data(node));
     Sink sink = sink(node);
-    Queue queue = Queue.open(settings(node), this::now, new PeriodicTasks(), sink::broken);
+    Queue queue =
+        Queue.open(
+            settings(node),
+            () -> now().plus(clockErrors.getOrDefault(node, Duration.ZERO)),
+            new PeriodicTasks(),
+            sink::broken);
     sink.bind(queue);
     running.put(node, queue);
     queue.start(sink::take, sink);

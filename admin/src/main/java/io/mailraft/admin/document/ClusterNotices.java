@@ -53,6 +53,15 @@ public final class ClusterNotices {
     }
     all.addAll(queue.health().unequalSettings());
     queue
+        .health()
+        .logTimeAhead()
+        .ifPresent(
+            ahead ->
+                all.add(
+                    "the time of the queue is "
+                        + ahead.toSeconds()
+                        + " s ahead, because clocks were set back; it runs a tenth slower until it is right"));
+    queue
         .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));
     queue

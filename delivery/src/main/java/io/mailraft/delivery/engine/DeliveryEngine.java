@@ -150,7 +150,7 @@ public final class DeliveryEngine implements AutoCloseable {
             settings.tls().stsPolicies(),
             settings.tls().authorities(),
             settings.tls().stsPort(),
-            InstantSource.system(),
+            settings.clock(),
             background);
     this.sources = new DefaultSources(settings.localAddresses());
     this.proxies = new ProxyClients(dns, settings.tls().secrets(), loops, this::onProxyChange);
@@ -175,7 +175,7 @@ public final class DeliveryEngine implements AutoCloseable {
                 queue.contents(),
                 converter,
                 queue.lease(),
-                new ReceivedHeader(settings.helo()),
+                new ReceivedHeader(settings.helo(), settings.clock()),
                 new LearnedLimits(),
                 settings.returnPaths()),
             new OutcomeRecorder(outcomes, metrics, classifier, queue.refusals()),
@@ -190,6 +190,7 @@ public final class DeliveryEngine implements AutoCloseable {
             classifier,
             queue.refusals(),
             settings.delivery().receivers(),
+            settings.clock(),
             settings.helo());
   }
 

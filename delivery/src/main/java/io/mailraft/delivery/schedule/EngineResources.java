@@ -12,6 +12,7 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.netty.channel.EventLoopGroup;
+import java.time.InstantSource;
 
 /**
  * Resources that all zones of a {@link DeliveryEngine} share. All are thread-safe.
@@ -35,4 +36,5 @@ public record EngineResources(
     ReplyClassifier classifier,
     RefusalListener refusals,
     ReceiverSettings receivers,
+    InstantSource clock,
     String helo) {}

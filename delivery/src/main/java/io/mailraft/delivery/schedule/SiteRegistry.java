@@ -21,6 +21,7 @@ import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -61,6 +62,7 @@ final class SiteRegistry {
   private final ConnectionLimits limits;
   private final SourceHealthCache healthCache;
   private final ReceiverSettings nodeSettings;
+  private final InstantSource clock;
   private final Map<SiteKey, Site> sites = new HashMap<>();
   private final SourceAffinity affinity;
   private final Set<Site> replaced = new HashSet<>();
@@ -97,7 +99,9 @@ final class SiteRegistry {
       SendPermitQueues queues,
       ConnectionLimits limits,
       SourceHealthCache healthCache,
-      ReceiverSettings nodeSettings) {
+      ReceiverSettings nodeSettings,
+      InstantSource clock) {
+    this.clock = clock;
     this.nodeSettings = nodeSettings;
     this.plan = plan;
     this.pool = pool;
@@ -300,8 +304,8 @@ final class SiteRegistry {
     Optional<ReceiverAction> pause = plan.receivers().pause(siteSource.source().text(), hosts);
     long now = System.nanoTime();
     if (pause.isPresent() && siteSource.health().activePause(now).isEmpty()) {
-      // The wall clock, because the end is replicated and outlives this process.
-      long leftMillis = pause.get().untilMillis() - System.currentTimeMillis();
+      // The time of day, because the end is replicated and outlives this process.
+      long leftMillis = pause.get().untilMillis() - clock.millis();
       siteSource
           .health()
           .blocklisted(

@@ -136,7 +136,8 @@ public final class Zone
             resources.permitQueues(),
             resources.connectionLimits(),
             resources.healthCache(),
-            resources.receivers());
+            resources.receivers(),
+            resources.clock());
     this.scheduler =
         new ConnectionScheduler(
             sites, resources.connectionLimits(), assignment.connections() - inherited);

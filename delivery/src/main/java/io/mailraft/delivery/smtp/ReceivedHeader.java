@@ -4,6 +4,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
@@ -28,9 +29,11 @@ public final class ReceivedHeader {
   private static final String RETURN_PATH = RETURN_PATH_FIELD + ": ";
 
   private final String helo;
+  private final InstantSource clock;
   private volatile Stamp stamp = new Stamp(-1, "");
 
-  public ReceivedHeader(String helo) {
+  public ReceivedHeader(String helo, InstantSource clock) {
+    this.clock = clock;
     this.helo = helo;
   }
 
@@ -98,8 +101,7 @@ public final class ReceivedHeader {
   }
 
   private String now() {
-    // Wall-clock time, because the header is for people.
-    long second = System.currentTimeMillis() / 1000;
+    long second = clock.millis() / 1000;
     Stamp last = stamp;
     if (last.second != second) {
       last = new Stamp(second, DATE.format(Instant.ofEpochSecond(second)));

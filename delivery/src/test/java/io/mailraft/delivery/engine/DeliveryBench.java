@@ -22,6 +22,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -78,7 +79,8 @@ public final class DeliveryBench {
             "mx.example",
             false,
             Rig.noAuthorities(),
-            ReturnPaths.ORIGINAL);
+            ReturnPaths.ORIGINAL,
+            InstantSource.system());
     try (DeliveryEngine engine =
         new DeliveryEngine(
             settings,

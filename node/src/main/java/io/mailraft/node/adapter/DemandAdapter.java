@@ -67,11 +67,11 @@ public final class DemandAdapter implements SendPermits, ClaimDemandListener {
   }
 
   /** Returns the counters, with the current date appended to those of warm-ups. */
-  private static List<String> today(List<String> counters) {
+  private List<String> today(List<String> counters) {
     for (String counter : counters) {
       if (counter.startsWith(Throttle.WARM_UP)) {
-        // Wall clock, because warm-up limits are per calendar day. The leader checks the date too.
-        Instant now = Instant.now();
+        // Warm-up limits are per calendar day. The leader checks the date too.
+        Instant now = queue.clusterClock().instant();
         return counters.stream()
             .map(each -> each.startsWith(Throttle.WARM_UP) ? SlotSpacing.dated(each, now) : each)
             .toList();

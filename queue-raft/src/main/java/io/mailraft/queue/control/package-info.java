@@ -16,7 +16,7 @@
  *   <li>The number of a node is never reused for another node.
  *   <li>Epochs are log indexes, so they only grow.
  *   <li>I5: a lease expires a full term after its last renewal at the earliest, by the monotonic
- *       clock of the leader.
+ *       clock of the leader. The holder has named the term.
  *   <li>A new cluster document replaces the version on which it is based, and no other. Its content
  *       is validated before it is proposed, never here.
  *   <li>The shares of a limit never exceed the limit in total, not even while they change: a node

@@ -22,7 +22,10 @@ public enum FaultCause {
       "repair the proxy, or the network or login between the node and the proxy", Handover.NOTHING),
   DISK_HUNG("check the disk or volume of the data directory there", Handover.ALL_WORK),
   DISK_SLOW("stop other programs that use the disk there, or replace the disk", Handover.ALL_WORK),
-  DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP);
+  DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP),
+  WRONG_CLOCK(
+      "synchronize the clock of that machine, for example with timedatectl set-ntp true",
+      Handover.NOTHING);
 
   private final String remedy;
   private final Handover handover;

@@ -230,12 +230,22 @@ public final class MessageOperations {
     rows(group, id, from, seq).stream()
         .filter(row -> ShardReader.isReschedulable(row.delivery()))
         .forEach(row -> change.addDeliveries(ref(id, row.id().seq())));
-    if (change.getDeliveriesCount() > 0) {
-      decide(shard, Record.newBuilder().setReschedule(change).build());
+    Set<Integer> done = new HashSet<>();
+    if (change.getDeliveriesCount() > 0
+        && decide(shard, Record.newBuilder().setReschedule(change).build())
+            == change.getDeliveriesCount()) {
+      // The rows do not show this if the leader has converted the time, because its log is ahead.
+      change.getDeliveriesList().forEach(ref -> done.add(ref.getSeq()));
     }
     List<Changed> results =
         rows(group, id, from, seq).stream()
-            .map(row -> new Changed(listed(row), rescheduled(row, sendAt.toEpochMilli())))
+            .map(
+                row ->
+                    new Changed(
+                        listed(row),
+                        done.contains(row.id().seq())
+                            ? Result.DONE
+                            : rescheduled(row, sendAt.toEpochMilli())))
             .toList();
     results.forEach(changed -> log("reschedule", changed, reason));
     return results;
@@ -255,11 +265,13 @@ public final class MessageOperations {
         : Result.OTHER;
   }
 
-  private void decide(Shard shard, Record record) throws QueueException {
-    ApplyResult result = replicas.shardClient(shard.number()).decide(record, timeout);
-    if (result instanceof ApplyResult.Refused(long index, String detail)) {
-      throw new QueueException(Reason.INVALID, detail + " (log index " + index + ")");
-    }
+  /** Returns the number of deliveries that the record has changed. */
+  private long decide(Shard shard, Record record) throws QueueException {
+    return switch (replicas.shardClient(shard.number()).decide(record, timeout)) {
+      case ApplyResult.Accepted(_, long changed) -> changed;
+      case ApplyResult.Refused(long index, String detail) ->
+          throw new QueueException(Reason.INVALID, detail + " (log index " + index + ")");
+    };
   }
 
   private static List<PageBuilder.Row> rows(

@@ -21,7 +21,7 @@ import java.util.Optional;
  * @param snapshotLogBytes bytes of log after which a group takes a snapshot and deletes older
  *     entries
  * @param memoryBytes cache and write buffers of all databases together
- * @param clock wall clock for the timestamps of entries
+ * @param clock time of the cluster, for the timestamps of entries
  */
 public record RaftHostSettings(
     String node,

@@ -22,6 +22,7 @@ import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
 import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.health.CutLinks;
+import io.mailraft.queue.health.ClusterClock;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
@@ -43,6 +44,7 @@ import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageReplacement;
@@ -57,6 +59,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -134,6 +137,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final DiskHealth diskHealth;
   private final CurrentSettings document;
   private final CutLinks cutLinks;
+  private final ClusterClock clock;
   private final Map<String, String> sharedSettings;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
@@ -150,7 +154,7 @@ public final class NodeReplicas implements AutoCloseable {
    */
   public NodeReplicas(
       QueueSettings settings,
-      InstantSource clock,
+      InstantSource wall,
       DiskSpaceMonitor disk,
       ControlStateMachine control,
       AssignmentFollower assignments,
@@ -162,14 +166,18 @@ public final class NodeReplicas implements AutoCloseable {
     self = settings.node().id();
     this.control = control;
     this.traffic = traffic;
+    clock =
+        new ClusterClock(wall, () -> groups.getFirst().applied().stampMillis(), System::nanoTime);
+    reports.addListener(clock::onReport);
     faults = new NodeFaults(clock);
     document = assignments::settings;
+    faults.watch(FaultCause.WRONG_CLOCK, clock::problem);
     sharedSettings = SharedSettings.of(settings);
     this.tasks = parentTasks.group();
     factory =
         new ShardFactory(
             settings,
-            clock,
+            clock.forLogs(),
             control,
             document,
             shard ->
@@ -188,12 +196,13 @@ public final class NodeReplicas implements AutoCloseable {
     diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);
     cutLinks = new CutLinks(self, () -> members.addresses().keySet(), reports, System::nanoTime);
     faults.watch(FaultCause.LINK_CUT, cutLinks::check);
+    updateClockMembers();
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
     shardsForMail.addAll(shards);
     List<GroupSpec> specs = specs(control, shards);
     host =
         new RaftHost(
-            hostSettings(settings, members, clock),
+            hostSettings(settings, members, clock.forLogs()),
             members,
             specs,
             // Otherwise gRPC closes streams of peers that send keep-alive pings every few seconds.
@@ -223,11 +232,17 @@ public final class NodeReplicas implements AutoCloseable {
                 counter.limit(
                     document.get().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE)),
             this::live,
-            new GroupClock(clock, () -> groups.getFirst().applied().stampMillis()),
+            new GroupClock(clock.forLogs(), () -> groups.getFirst().applied().stampMillis()),
             System::nanoTime,
             timer);
     known = new RecordCompatibility(() -> control.current().nodes().values());
-    host.onPropose(known);
+    host.onPropose(
+        (record, level) -> {
+          if (!clock.isKnown()) {
+            throw new BusyException("node " + self + " waits for the clocks of the other nodes");
+          }
+          return known.admit(record, level);
+        });
     upgrade = new FormatUpgrade(groups, availability, control, settings.addresses().getVersion());
     placement =
         new LeadershipPlacement(
@@ -566,10 +581,7 @@ public final class NodeReplicas implements AutoCloseable {
           boolean lacksSpace = diskHealth.leavesClaims(control.current(), document.get());
           pauseLease.accept(lacksSpace || faults.handover() == Handover.ALL_WORK);
         });
-    upkeep.every(
-        "health-reports",
-        HealthReports.INTERVAL,
-        () -> reports.refresh(members.addresses().keySet()));
+    upkeep.every("health-reports", HealthReports.INTERVAL, this::refreshReports);
     upkeep.every("format-upgrade", Duration.ofSeconds(1), upgrade::raise);
     upkeep.every("leadership-placement", LeadershipPlacement.INTERVAL, placement::review);
     control.onChange(state -> members.update(state.members()));
@@ -580,11 +592,38 @@ public final class NodeReplicas implements AutoCloseable {
     diskHealth.start(tasks, upkeep, host::reclaimDiskSpace);
   }
 
+  private void refreshReports() {
+    updateClockMembers();
+    reports.refresh(members.addresses().keySet());
+  }
+
+  private void updateClockMembers() {
+    MemberList list = members.list();
+    Set<String> others = new HashSet<>(list.addresses().keySet());
+    others.remove(self);
+    clock.setMembers(others, list.names(Member.State.ACTIVE).size());
+  }
+
+  /** Waits until this node knows the time of the cluster, or is closed. */
+  public void awaitClock() throws InterruptedException {
+    while (!clock.isKnown() && !timer.isShutdown()) {
+      if (groups.getFirst().leader().isPresent()) {
+        refreshReports(); // The periodic task would delay the start by up to a second.
+      }
+      TimeUnit.MILLISECONDS.sleep(20); // Polling is enough for a single wait at startup.
+    }
+  }
+
+  public ClusterClock clock() {
+    return clock;
+  }
+
   private HealthReport report() {
     HealthReport.Builder report =
         diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings);
     report.putAllReaches(cutLinks.reaches());
     control.clock().time().ifPresent(report::setThrottleTime);
+    clock.addTo(report);
     return report.build();
   }
 

@@ -5,7 +5,9 @@ import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.health.SharedSettings;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.shard.Shard;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,6 +77,19 @@ public final class ReplicaHealth {
   /** Returns a notice for each setting that differs between the nodes, but must be equal. */
   public List<String> unequalSettings() {
     return SharedSettings.differences(replicas.members().addresses().keySet(), reports());
+  }
+
+  /**
+   * Returns by how much the time of a log is ahead of the time of the cluster; empty if none is.
+   */
+  public Optional<Duration> logTimeAhead() {
+    long stampMillis =
+        replicas.groups().stream()
+            .mapToLong(group -> group.applied().stampMillis())
+            .max()
+            .orElse(0);
+    return Optional.of(Duration.ofMillis(stampMillis - replicas.clock().millis()))
+        .filter(ahead -> replicas.clock().isKnown() && ahead.compareTo(GroupClock.AHEAD_MIN) > 0);
   }
 
   /** Returns the size of the databases' block cache, including the write buffers charged to it. */

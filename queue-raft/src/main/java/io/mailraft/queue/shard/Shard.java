@@ -18,6 +18,7 @@ import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.ReplicatedState;
+import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -25,6 +26,7 @@ import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.OpenNotification;
 import io.mailraft.queue.shard.row.RecordValidator;
+import io.mailraft.queue.shard.row.RequestedTimes;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.shard.row.ShardTotals;
 import io.mailraft.queue.store.CorruptStoreException;
@@ -520,9 +522,17 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    * mail for further domains, and their memory is used up.
    */
   public CompletableFuture<ApplyResult> propose(Record record) {
-    return group().leading()
-        ? laneMemory.propose(record, group()::propose)
-        : group().propose(record);
+    if (!group().leading()) {
+      return group().propose(record);
+    }
+    // The leader tasks can start a moment later. Their clock then starts like this one.
+    GroupClock time =
+        leader
+            .map(ShardLeader::time)
+            .orElseGet(() -> new GroupClock(clock, () -> group().applied().stampMillis()));
+    return laneMemory.propose(
+        time.isAhead() ? RequestedTimes.converted(record, time::readingAt) : record,
+        group()::propose);
   }
 
   @Override

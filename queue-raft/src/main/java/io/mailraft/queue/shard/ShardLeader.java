@@ -56,6 +56,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ShardLeader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ShardLeader.class);
+  private static final Duration TIME_RECORD_INTERVAL = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration CLEANUP_INTERVAL_MAX = Duration.ofSeconds(10);
   private static final Duration RETRY_DELAY = Duration.ofMillis(50);
@@ -68,6 +69,7 @@ final class ShardLeader implements AutoCloseable {
   private final ShardStateMachine stateMachine;
   private final ShardSettings settings;
   private final GroupClock time;
+  private long nextTimeRecord = System.nanoTime();
   private final ClaimScheduler scheduler;
   private final HistoryRetention retention;
   private final UnattemptedExpiryTask expiry;
@@ -390,6 +392,7 @@ final class ShardLeader implements AutoCloseable {
   }
 
   private void requeue() throws InterruptedException {
+    recordTimeIfAhead();
     scheduler.followSuspensions(this::queuedLanes);
     scheduler.followSickNodes(
         control.get().nodes().values().stream()
@@ -567,6 +570,21 @@ final class ShardLeader implements AutoCloseable {
       LOG.info("deleting abandoned uploads group={} uploads={}", group.name(), idle.size());
       await(Record.newBuilder().setDropUploads(DropUploads.newBuilder().addAllIds(idle)));
     }
+  }
+
+  /**
+   * Writes an empty record now and then while the log is ahead. Otherwise the next leader of an
+   * idle shard would continue from an old timestamp, and scheduled mail would be late.
+   */
+  private void recordTimeIfAhead() {
+    if (System.nanoTime() - nextTimeRecord >= 0 && time.isAhead()) {
+      nextTimeRecord = System.nanoTime() + TIME_RECORD_INTERVAL.toNanos();
+      propose(Record.newBuilder().setRequeue(RequeueDue.getDefaultInstance()));
+    }
+  }
+
+  GroupClock time() {
+    return time;
   }
 
   private long nowMillis() {

@@ -42,10 +42,9 @@ public final class IdHighWaterMark {
    * Reads the file, or creates it.
    *
    * @param used whether the data directory was used before; the file must then exist
-   * @param nowMillis current time, for a new file
    * @throws IOException if the file cannot be read or created
    */
-  public static IdHighWaterMark open(Path file, boolean used, long nowMillis) throws IOException {
+  public static IdHighWaterMark open(Path file, boolean used) throws IOException {
     if (Files.exists(file)) {
       byte[] bytes = SmallFile.read(file);
       long millis = bytes.length == Long.BYTES ? ByteBuffer.wrap(bytes).getLong() : 0;
@@ -54,7 +53,7 @@ public final class IdHighWaterMark {
       }
     } else if (!used) {
       IdHighWaterMark made = new IdHighWaterMark(file, 0, false);
-      made.move(nowMillis);
+      made.move(1); // Not the time of day, which can be wrong before the node has joined.
       return made;
     }
     LOG.warn(

@@ -34,7 +34,7 @@ class MessageIdGeneratorTest {
 
   private MessageIdGenerator open(long floorMillis) throws IOException {
     return new MessageIdGenerator(
-        IdHighWaterMark.open(file(), Files.exists(file()), millis.get()), clock, floorMillis, 0xab);
+        IdHighWaterMark.open(file(), Files.exists(file())), clock, floorMillis, 0xab);
   }
 
   @Test
@@ -134,7 +134,7 @@ class MessageIdGeneratorTest {
     }
     Files.delete(file());
     try (MessageIdGenerator source =
-        new MessageIdGenerator(IdHighWaterMark.open(file(), true, millis.get()), clock, 0, 0xab)) {
+        new MessageIdGenerator(IdHighWaterMark.open(file(), true), clock, 0, 0xab)) {
       assertThat(source.next(0)).isGreaterThan(last);
     }
   }

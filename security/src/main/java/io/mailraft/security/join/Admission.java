@@ -39,7 +39,7 @@ public final class Admission implements NodeAdmission {
   private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
   private static final int NAME_CHARS_MAX = 63;
 
-  /** Retry times and expiry are wrong on a node with a wrong clock. */
+  /** A node with a wrong clock is sick from its start, and can reject valid certificates. */
   private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofMinutes(1);
 
   /** Free names that are tried for a machine while others join. */
@@ -59,7 +59,7 @@ public final class Admission implements NodeAdmission {
    * @param authority issues the certificates; empty if the operator does
    * @param level returns the format level of the cluster's logs
    * @param audit gets the address and the name of each new node
-   * @param clock wall clock of this node
+   * @param clock time of the cluster
    */
   public Admission(
       ClusterConfig cluster,

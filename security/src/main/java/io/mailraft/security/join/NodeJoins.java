@@ -152,6 +152,6 @@ public final class NodeJoins {
             secretsKey,
             queue::formatLevel,
             onJoin,
-            InstantSource.system()));
+            queue.clusterClock()));
   }
 }

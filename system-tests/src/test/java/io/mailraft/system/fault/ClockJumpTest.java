@@ -3,6 +3,7 @@ package io.mailraft.system.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.api.client.UnreachableException;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -15,15 +16,8 @@ import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
 import io.mailraft.torture.faults.FakeClock;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,13 +35,6 @@ class ClockJumpTest {
   private static final int SUBMISSIONS = 5;
   private static final List<Duration> JUMPS =
       List.of(Duration.ofDays(1), Duration.ofDays(-1), Duration.ofDays(-1), Duration.ofDays(1));
-
-  /**
-   * After a jump ahead, a deferred delivery looks a day old, so its sender would get a notification
-   * of the delay. Notifications of failures stay on, and the ledger counts them as unexpected.
-   */
-  private static final String SETTINGS =
-      ClusterRun.QUICK_RETRY + "notifications: { default: [failure] }\n";
 
   @TempDir Path directory;
 
@@ -76,14 +63,15 @@ class ClockJumpTest {
   }
 
   @Test
-  void i2_i5_leases_retries_and_ids_are_correct_after_clock_jumps_of_a_day() throws Exception {
+  void i2_i5_i14_leases_retries_and_ids_are_correct_after_clock_jumps_of_a_day() throws Exception {
     Map<String, NodeEnvironment> environments = environments();
     try (ClusterRun run =
         ClusterRun.start(
             "clock-jump",
             3,
             deferringEveryFifth(),
-            options -> options.withEnvironments(environments).withSettings(SETTINGS))) {
+            options ->
+                options.withEnvironments(environments).withSettings(ClusterRun.QUICK_RETRY))) {
       int seed = 41;
       for (NodeProcess target : List.of(run.leader(), run.follower())) {
         for (Duration jump : JUMPS) {
@@ -104,7 +92,8 @@ class ClockJumpTest {
                 "clocks-apart",
                 3,
                 deferringEveryFifth(),
-                options -> options.withEnvironments(environments).withSettings(SETTINGS));
+                options ->
+                    options.withEnvironments(environments).withSettings(ClusterRun.QUICK_RETRY));
         LoadClient load = run.load(MESSAGES, 61)) {
       run.awaitProgress(20);
       // By their wall clocks, the age of a message that one node accepts and the other one defers
@@ -129,7 +118,7 @@ class ClockJumpTest {
       Await.until(
           ClusterRun.TIMEOUT,
           target.id() + " has the new time",
-          () -> hasOffset(target, clock.offset()));
+          () -> isReported(run, leader, target) != clock.offset().isZero());
       System.err.println(
           target.id()
               + (target == leader ? " (leader)" : "")
@@ -147,25 +136,19 @@ class ClockJumpTest {
     assertThat(run.cluster.status(leader).getNodesList())
         .as("leases")
         .allMatch(node -> node.getLive());
+    assertThat(run.cluster.status(leader).getNoticesList())
+        .noneMatch(notice -> notice.contains("time of the queue"));
   }
 
-  /** Returns whether the Date field of a response has this offset from the real time. */
-  private static boolean hasOffset(NodeProcess node, Duration offset) throws InterruptedException {
-    URI address = URI.create("http://127.0.0.1:" + node.http().getPort() + "/healthz");
-    try (HttpClient http = HttpClient.newHttpClient()) {
-      String date =
-          http.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.discarding())
-              .headers()
-              .firstValue("date")
-              .orElseThrow();
-      Instant nodeTime =
-          ZonedDateTime.parse(date, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
-      return Duration.between(Instant.now().plus(offset), nodeTime)
-              .abs()
-              .compareTo(Duration.ofHours(1))
-          < 0;
-    } catch (IOException e) {
-      return false;
+  private static boolean isReported(ClusterRun run, NodeProcess observer, NodeProcess node) {
+    try {
+      return run.cluster.status(observer).getNodesList().stream()
+          .anyMatch(
+              status ->
+                  status.getName().equals(node.id())
+                      && status.getFaultsList().contains("wrong-clock"));
+    } catch (UnreachableException e) {
+      throw new AssertionError("no status from " + observer.id(), e);
     }
   }
 

@@ -45,6 +45,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -358,7 +359,8 @@ public final class Rig implements AutoCloseable {
           "mx.example",
           loopbackMx,
           tls,
-          returnPaths);
+          returnPaths,
+          InstantSource.system());
     }
   }
 
