@@ -144,7 +144,10 @@ class NodeJoinTest {
 
   @Test
   void a_machine_joins_with_a_token_and_delivers_mail() throws Exception {
-    settings("n1", 0, "cluster: { peers: { n1: \"127.0.0.1:%d\" } }".formatted(ports.get(6)));
+    settings(
+        "n1",
+        0,
+        "cluster: { leaseTerm: 6s, peers: { n1: \"127.0.0.1:%d\" } }".formatted(ports.get(6)));
     Process first = startNode("n1");
     StringWriter notes = new StringWriter();
     assertThat(command("n1", notes, "node", "token")).isEmpty();
@@ -164,6 +167,8 @@ class NodeJoinTest {
     assertThat(join(token, 0)).contains("this machine is node n2 of cluster mailraft, with n1");
     assertThat(join(token, 74)).contains("this machine is already node n2 of cluster mailraft");
     Process second = startNode("n2");
+    assertThat(command("n2", notes, "config", "get", "--effective").lines())
+        .anyMatch(line -> line.contains("leaseTerm") && line.contains("6s"));
 
     HttpRequest message =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + ports.get(4) + "/v1/messages"))
