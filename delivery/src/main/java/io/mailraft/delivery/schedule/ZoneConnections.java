@@ -390,7 +390,8 @@ final class ZoneConnections {
    */
   void reviewSilence(Site site, boolean zoneFull, long nowNanos, PendingOutcomes outcomes) {
     Optional<Handovers.Silence> silence = handovers.review(site, zoneFull, nowNanos, outcomes);
-    if (site.silentSinceNanos.isPresent()) {
+    if (site.silentSinceNanos.isPresent()
+        && site.domainClaims().stream().anyMatch(domain -> domain.held() > 0)) {
       reviews.at(site, nowNanos + DomainClaimLimiter.REVIEW_NANOS);
     }
     if (silence.isEmpty() || site.connected == 0) {
