@@ -1,0 +1,229 @@
+package io.mailraft.system.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.UnreachableException;
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
+import io.mailraft.system.cluster.RecordingSink;
+import io.mailraft.system.cluster.ZoneRun;
+import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.LocalCluster;
+import io.mailraft.testkit.cluster.NodeEnvironment;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.torture.faults.CleanupStack;
+import io.mailraft.torture.faults.NodeNetwork;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * One of three nodes cannot reach the receivers or its name server. The settings are the defaults,
+ * so a deferred delivery would not arrive before the test ends.
+ */
+@Tag("long")
+class WayOutTest {
+  private static final List<String> NODES = List.of("n1", "n2", "n3");
+  private static final int MESSAGES = 12;
+
+  /** Shorter than the delay of the first retry. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  private final CleanupStack cleanupStack = new CleanupStack();
+  private NodeNetwork network;
+  private RecordingSink sink;
+  private FakeDnsServer dns;
+  private LocalCluster cluster;
+  private int domains;
+
+  private interface Fault {
+    void inject(String node) throws IOException;
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    assumeTrue(
+        NodeNetwork.unavailable().isEmpty(),
+        () -> "NodeNetwork " + NodeNetwork.unavailable().orElseThrow());
+    network = NodeNetwork.create(NODES);
+    cleanupStack.push(network::close);
+    sink = RecordingSink.on(network.address(), SinkScript.OBEDIENT);
+    cleanupStack.push(sink::close);
+    dns = FakeDnsServer.on(network.address());
+    cleanupStack.push(dns::close);
+    Map<String, NodeEnvironment> environments = new HashMap<>();
+    for (String node : NODES) {
+      environments.put(
+          node,
+          NodeEnvironment.DEFAULT.withNetwork(
+              network.prefix(node), network.address(node), network.loopback(node)));
+    }
+    cluster =
+        LocalCluster.create(
+            LocalCluster.Options.of(NODES.size(), sink.port())
+                .withEnvironments(environments)
+                .withSettings(
+                    "log: { messages: true }\ndns: { servers: [\"%s:%d\"] }\n"
+                        .formatted(network.address(), dns.port())));
+    cleanupStack.push(cluster::close);
+    cluster.startAll(ClusterRun.TIMEOUT);
+    try (AdminClient admin = cluster.node("n1").adminClient()) {
+      admin.call(
+          DocumentsGrpc.getApplyDocumentMethod(),
+          ApplyDocumentRequest.newBuilder()
+              .setYaml("zones: { default: { port: %d } }".formatted(sink.port()))
+              .setAuthor("test")
+              .build(),
+          ClusterRun.TIMEOUT);
+    }
+    for (int preference = 1; preference <= 3; preference++) {
+      dns.address("mx" + preference + ".shared.example", network.address());
+    }
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    cleanupStack.close();
+  }
+
+  @Test
+  void i14_other_nodes_deliver_while_one_reaches_no_receiver_or_no_name_server() throws Exception {
+    survive("rejected port", "no-connections", node -> network.rejectOutgoing(node, sink.port()));
+    survive("dropped port", "no-connections", node -> network.dropOutgoing(node, sink.port()));
+    survive("rejected DNS", "no-dns", node -> network.rejectOutgoing(node, dns.port()));
+    survive("dropped DNS", "no-dns", node -> network.dropOutgoing(node, dns.port()));
+    blameReceiverThatNoNodeReaches();
+  }
+
+  private void blameReceiverThatNoNodeReaches() throws Exception {
+    dns.mx("down.example", 10, "mx.down.example").address("mx.down.example", network.address());
+    for (String node : NODES) {
+      network.rejectOutgoing(node, sink.port());
+    }
+    long startNanos = System.nanoTime();
+    long handovers;
+    do {
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .as("handovers end")
+          .isLessThan(TIMEOUT);
+      handovers = logLines(" returned ");
+      long deferrals = logLines(" deferred ");
+      try (SmtpClientSession session =
+          SmtpClientSession.open(cluster.node("n1").smtp(), ClusterRun.TIMEOUT)) {
+        ZoneRun.submit(session, "down.example", MESSAGES);
+        session.quit();
+      }
+      Await.until(
+          TIMEOUT, "all are deferred", () -> logLines(" deferred ") == deferrals + MESSAGES);
+    } while (logLines(" returned ") > handovers);
+    Await.until(
+        TIMEOUT,
+        "top names the site",
+        () ->
+            CommandResult.of(cluster.node("n1"), "top", "--once")
+                .text()
+                .contains("cannot be reached for mail of zone default"));
+    assertThat(faults()).isEmpty();
+  }
+
+  private long logLines(String text) {
+    long count = 0;
+    for (String node : NODES) {
+      try (Stream<String> lines = Files.lines(cluster.node(node).errorLog())) {
+        count += lines.filter(line -> line.contains(text)).count();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    return count;
+  }
+
+  private void survive(String name, String cause, Fault fault) throws Exception {
+    // With little mail, one node gets all of it. That node now also has an idle connection.
+    String sick = senderOf(deliver(1).getFirst());
+    fault.inject(sick);
+    long startNanos = System.nanoTime();
+
+    List<String> sent = deliver(MESSAGES);
+    print(name, "mail has arrived", startNanos);
+    assertThat(sent).allSatisfy(domain -> assertThat(sink.arrived(domain)).isOne());
+    Await.until(
+        TIMEOUT, "status names the node", () -> faults().equals(List.of(sick + " " + cause)));
+    print(name, "status names the node", startNanos);
+    assertThat(deliver(MESSAGES)).extracting(this::senderOf).doesNotContain(sick);
+
+    network.heal();
+    long healedNanos = System.nanoTime();
+    Await.until(TIMEOUT, "the fault has ended", () -> faults().isEmpty());
+    print(name, "fault has ended after the repair", healedNanos);
+    while (deliver(MESSAGES).stream().map(this::senderOf).noneMatch(sick::equals)) {
+      assertThat(Duration.ofNanos(System.nanoTime() - healedNanos))
+          .as(sick + " delivers again")
+          .isLessThan(TIMEOUT);
+    }
+  }
+
+  /** Sends a message to each of some new domains with three MX hosts, and waits for them. */
+  private List<String> deliver(int messages) throws Exception {
+    List<String> sent = new ArrayList<>();
+    try (SmtpClientSession session =
+        SmtpClientSession.open(cluster.node("n1").smtp(), ClusterRun.TIMEOUT)) {
+      for (int n = 0; n < messages; n++) {
+        String domain = "d" + domains++ + ".example";
+        for (int preference = 1; preference <= 3; preference++) {
+          // Half of the domains share a site.
+          String host = "mx" + preference + "." + (n % 2 == 0 ? "shared.example" : domain);
+          dns.mx(domain, preference, host)
+              .address("mx" + preference + "." + domain, network.address());
+        }
+        ZoneRun.submit(session, domain, 1);
+        sent.add(domain);
+      }
+      session.quit();
+    }
+    Await.until(
+        TIMEOUT,
+        "all mail has arrived",
+        () -> sent.stream().allMatch(domain -> sink.arrived(domain) > 0));
+    return sent;
+  }
+
+  private String senderOf(String domain) {
+    String source = sink.arrivals(domain).getFirst().source();
+    return NODES.stream()
+        .filter(node -> network.address(node).equals(source))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private List<String> faults() {
+    try {
+      return cluster.status(cluster.node("n1")).getNodesList().stream()
+          .flatMap(node -> node.getFaultsList().stream().map(cause -> node.getName() + " " + cause))
+          .toList();
+    } catch (UnreachableException e) {
+      throw new AssertionError("no status", e);
+    }
+  }
+
+  private static void print(String fault, String event, long sinceNanos) {
+    System.out.printf(
+        "%s: %s after %.1f s%n", fault, event, (System.nanoTime() - sinceNanos) / 1e9);
+  }
+}
