@@ -176,6 +176,7 @@ public final class Node implements AutoCloseable {
     this.delivery = createDelivery(context, returnPaths, probes);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
     queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
+    queue.health().faults().reportZonesWithoutSource(() -> delivery.zonesWithoutSource().keySet());
     this.claimPath = policy.createClaimPath(delivery);
     this.feedback = new FeedbackModule(context, security, policy, returnPaths, delivery.dns());
     this.admin =

@@ -199,6 +199,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         new AutomaticActions(
             replicas.control(),
             assignments::current,
+            health().reports(),
             entries,
             suspensions,
             this::addClusterEvent,

@@ -258,6 +258,17 @@ public final class DeliveryEngine implements AutoCloseable {
   }
 
   /**
+   * Returns the zones whose sources on this node all have a failed proxy, each with one failure.
+   * Does not block.
+   */
+  public Map<String, String> zonesWithoutSource() {
+    Map<String, String> failures = new HashMap<>();
+    zones.forEach(
+        (name, zone) -> zone.proxyFailure().ifPresent(reply -> failures.put(name, reply.text())));
+    return failures;
+  }
+
+  /**
    * Sets the addresses that zones without a pool do not use: those of pools, and suspended ones.
    * Takes effect with the next call of {@link #zones}.
    */

@@ -114,6 +114,8 @@ public final class Zone
   /** Removed zones of the same name, until their last connection is closed. */
   private volatile List<Zone> predecessors;
 
+  private volatile Optional<SmtpReply> proxyFailure = Optional.empty();
+
   /**
    * @param predecessors removed zones of the same name that may still have connections
    */
@@ -248,8 +250,13 @@ public final class Zone
           .ifPresentOrElse(failure -> failures.add(failure.reply()), () -> working.add(source));
     }
     sources.follow(assignment.withSources(working));
-    connections.proxyFailure(
-        sources.sources().isEmpty() ? failures.stream().findFirst() : Optional.empty());
+    proxyFailure = sources.sources().isEmpty() ? failures.stream().findFirst() : Optional.empty();
+    connections.proxyFailure(proxyFailure);
+  }
+
+  /** Returns the failure of a proxy if no source is left on this node. Takes no lock. */
+  public Optional<SmtpReply> proxyFailure() {
+    return proxyFailure;
   }
 
   /**

@@ -54,6 +54,7 @@ public final class ReachabilityAdapter implements OtherNodes {
         .filter(share -> share.connections() > 0)
         .map(Assignments.Share::node)
         .filter(node -> !node.equals(self) && !reports.reachesNoReceivers(node))
+        .filter(node -> !reports.haveNoSource(List.of(node), zone))
         .flatMap(node -> Optional.ofNullable(queue.cluster().nodes().get(node)).stream())
         .map(node -> peer(node, zone, reports))
         .toList();

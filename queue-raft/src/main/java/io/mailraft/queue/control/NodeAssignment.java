@@ -2,7 +2,6 @@ package io.mailraft.queue.control;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.receiver.ReceiverActions;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntBiFunction;
@@ -30,11 +29,6 @@ public record NodeAssignment(
     ReceiverActions actions,
     ToIntBiFunction<String, Integer> part,
     String notUnderstood) {
-
-  /** Returns whether a live node serves a zone. No node serves a suspended one. */
-  public boolean isServed(String zone) {
-    return !assignments.zones().getOrDefault(zone, List.of()).isEmpty();
-  }
 
   /** Returns the zones that no live node can serve, except suspended ones. */
   public Set<String> unservedZones() {

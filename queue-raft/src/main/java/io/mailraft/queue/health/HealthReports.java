@@ -111,6 +111,16 @@ public final class HealthReports {
     return has(node, FaultCause.NO_CONNECTIONS) || has(node, FaultCause.NO_DNS);
   }
 
+  /**
+   * Returns whether failed proxies have left these nodes without a source of a zone. Nodes without
+   * a recent report do not count, but one node must have reported it.
+   */
+  public boolean haveNoSource(List<String> nodes, String zone) {
+    List<HealthReport> known = nodes.stream().flatMap(node -> of(node).stream()).toList();
+    return !known.isEmpty()
+        && known.stream().allMatch(report -> report.getZonesWithoutSourceList().contains(zone));
+  }
+
   /** Returns whether a node has recently reported a fault with this cause. */
   public boolean has(String node, FaultCause cause) {
     return of(node).filter(cause::isIn).isPresent();

@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -24,6 +25,7 @@ public final class NodeFaults {
   private volatile Map<FaultCause, Fault> present = Map.of();
 
   private volatile Supplier<List<ReceiverContact>> contacts = List::of;
+  private volatile Supplier<Set<String>> zonesWithoutSource = Set::of;
 
   public NodeFaults(InstantSource clock) {
     this.clock = clock;
@@ -45,6 +47,11 @@ public final class NodeFaults {
   /** Sets the source of this node's results with receivers, which must not block. */
   public void reportContacts(Supplier<List<ReceiverContact>> source) {
     contacts = source;
+  }
+
+  /** Sets the supplier of the zones whose sources all have a failed proxy. It must not block. */
+  public void reportZonesWithoutSource(Supplier<Set<String>> supplier) {
+    zonesWithoutSource = supplier;
   }
 
   /** Calls all detectors. Called periodically, on one thread. */
@@ -104,6 +111,7 @@ public final class NodeFaults {
     return HealthReport.newBuilder()
         .addAllFaults(present.values())
         .addAllContacts(contacts.get())
+        .addAllZonesWithoutSource(zonesWithoutSource.get())
         .build();
   }
 }

@@ -10,12 +10,14 @@ import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.value.SitePattern;
+import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.AutomaticActionState;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.KeyValueStore.Updated;
@@ -61,6 +63,7 @@ public final class AutomaticActions implements AutoCloseable {
 
   private final ControlStateMachine stateMachine;
   private final Supplier<Optional<NodeAssignment>> assignment;
+  private final HealthReports health;
   private final KeyValueStore entries;
   private final Suspensions suspensions;
   private final Events events;
@@ -83,12 +86,14 @@ public final class AutomaticActions implements AutoCloseable {
   public AutomaticActions(
       ControlStateMachine stateMachine,
       Supplier<Optional<NodeAssignment>> assignment,
+      HealthReports health,
       KeyValueStore entries,
       Suspensions suspensions,
       Events events,
       InstantSource clock) {
     this.stateMachine = stateMachine;
     this.assignment = assignment;
+    this.health = health;
     this.entries = entries;
     this.suspensions = suspensions;
     this.events = events;
@@ -237,7 +242,8 @@ public final class AutomaticActions implements AutoCloseable {
 
   /** Starts the actions for outages that have lasted long enough, and ends needless ones. */
   private void reviewOutages(NodeAssignment current) throws QueueException {
-    Set<RefusalCount> unserved = OutageTimers.unservedZones(current);
+    Set<RefusalCount> unserved =
+        OutageTimers.unservedZones(current, zone -> isServed(current, zone));
     outages.setUnserved(unserved, System.nanoTime());
     for (ReceiverAction action : active()) {
       Optional<String> end = reasonToEnd(action, current, unserved);
@@ -247,20 +253,30 @@ public final class AutomaticActions implements AutoCloseable {
     }
     for (RefusalCount outage : outages.due(System.nanoTime())) {
       // Mail moves only to a zone with a node, so unserved zones never pass it to each other.
-      if (inForce(outage).isEmpty() && current.isServed(outage.getRule().getZone())) {
+      if (inForce(outage).isEmpty() && isServed(current, outage.getRule().getZone())) {
         start(outage);
       }
       outages.remove(outage);
     }
   }
 
-  private static Optional<String> reasonToEnd(
+  /** Returns whether a zone has a node, and a source that no failed proxy keeps from sending. */
+  private boolean isServed(NodeAssignment current, String zone) {
+    List<String> nodes =
+        current.assignments().zones().getOrDefault(zone, List.of()).stream()
+            .filter(share -> share.connections() > 0)
+            .map(Assignments.Share::node)
+            .toList();
+    return !nodes.isEmpty() && !health.haveNoSource(nodes, zone);
+  }
+
+  private Optional<String> reasonToEnd(
       ReceiverAction action, NodeAssignment current, Set<RefusalCount> unserved) {
     if (!(action.rule().when() instanceof Outage outage)) {
       return Optional.empty();
     }
     String next = action.rule().zone().orElseThrow();
-    if (!current.isServed(next)) {
+    if (!isServed(current, next)) {
       return Optional.of("no node serves zone " + next);
     }
     if (outage == Outage.UNREACHABLE
@@ -268,7 +284,7 @@ public final class AutomaticActions implements AutoCloseable {
       return Optional.empty();
     }
     return Optional.of(
-        current.isServed(action.zone())
+        isServed(current, action.zone())
             ? "a node serves the zone"
             : "an operator has suspended the zone or its sources, or changed the rule");
   }

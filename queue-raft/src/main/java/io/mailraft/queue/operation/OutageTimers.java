@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -26,12 +27,13 @@ final class OutageTimers {
   private final Map<RefusalCount, Timer> zones = new HashMap<>();
 
   /**
-   * Returns the outages of the zones that have a rule and no node. A zone whose sources an operator
-   * has suspended has no outage.
+   * Returns the outages of the zones that have a rule and are not served. A zone whose sources an
+   * operator has suspended has no outage.
    */
-  static Set<RefusalCount> unservedZones(NodeAssignment assignment) {
+  static Set<RefusalCount> unservedZones(NodeAssignment assignment, Predicate<String> isServed) {
     Set<String> stopped = assignment.assignments().zonesWithSuspendedSources().keySet();
-    return assignment.unservedZones().stream()
+    return assignment.assignments().zones().keySet().stream()
+        .filter(zone -> !isServed.test(zone) && !assignment.targets().zones().contains(zone))
         .filter(zone -> !stopped.contains(zone))
         .flatMap(
             zone ->
