@@ -95,6 +95,10 @@ public final class DeliveryDiagnostics {
 
   private List<Reason> unclaimed(Explain question) {
     String zone = question.getZone();
+    String proxyFailure = delivery.zonesWithoutSource().get(zone);
+    if (proxyFailure != null) {
+      return List.of(Reason.newBuilder().setPhase("proxy failed").setDetail(proxyFailure).build());
+    }
     Optional<DomainStatus> known = delivery.domainStatus(zone, question.getDomain());
     if (known.isEmpty()) {
       return List.of();

@@ -14,6 +14,7 @@ const PHASES = {
   suspect: ["Is attempted again after a node has crashed or stalled"],
   suspended: ["Delivery is suspended", "resume"],
   "zone unserved": ["No node can deliver mail of this zone", "move", "nodes"],
+  "proxy failed": ["The proxy of the source does not work", "move", "nodes"],
   "zone unknown": ["The zone does not exist", "move", "document"],
   "zone removed": ["The zone was removed", "move", "document"],
   throttled: ["Waits for a rate limit", "site", "document"],
