@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ProxyClusterTest {
   private static final String OF_HAPROXY = "127.0.0.31";
   private static final String OF_SOCKS = "127.0.0.32";
+  private static final String HASHED_TO_HAPROXY = "silent.example";
   private static final String PASSWORD = "Tr0ub4dor";
   private static final int DELIVERIES = 20;
 
@@ -41,10 +42,12 @@ class ProxyClusterTest {
       String document =
           """
           zones:
+            spare: { host: 127.0.0.1, port: ${port} }
             default:
               host: 127.0.0.1
               port: %d
               connections: 6
+              poolHash: recipient-domain
               pool:
                 - { address: %s, name: a.example, proxy: { haproxy: "%s" } }
                 - { address: %s, name: b.example, proxy: { socks5: "%s", auth: { user: ann, secret: proxy } } }
@@ -66,42 +69,23 @@ class ProxyClusterTest {
           .contains(OF_SOCKS);
       CommandResult.expect(0, n1, "resume", "--source", OF_HAPROXY, "--reason", "test");
 
-      run.queue("before.example", DELIVERIES);
-      awaitMail(sink, "before.example", "no fault");
       haproxy.freeze();
-      for (int i = 0; i < DELIVERIES; i++) {
-        run.queue("frozen.example", 1);
-      }
-      awaitMail(sink, "frozen.example", "one proxy hangs");
-      assertThat(sink.sources("frozen.example")).containsOnlyKeys(OF_SOCKS);
-      Await.until(
-          ClusterRun.TIMEOUT,
-          "status names the proxy",
-          () ->
-              run.command("status").text().contains("HAProxy " + haproxy.server() + " has failed"));
+      run.queue(HASHED_TO_HAPROXY, DELIVERIES);
+      awaitMail(sink, HASHED_TO_HAPROXY, "one proxy hangs");
+      assertThat(sink.sources(HASHED_TO_HAPROXY)).containsOnlyKeys(OF_SOCKS);
+      awaitText(run, "HAProxy " + haproxy.server() + " has failed", "status");
 
       haproxy.kill();
       socks.kill();
       run.queue("waiting.example", DELIVERIES);
       String id = run.lastId;
-      Await.until(
-          ClusterRun.TIMEOUT,
-          "all nodes report the fault",
-          () ->
-              run.command("status")
-                      .text()
-                      .lines()
-                      .filter(line -> line.contains(socks.server() + " has failed"))
-                      .count()
-                  == 3);
-      System.out.println(run.command("status").text() + run.why(id));
+      for (NodeProcess node : run.cluster.nodes()) {
+        awaitText(run, node.id() + ": proxy failed", "why", id, "1");
+      }
       assertThat(run.command("status").text()).doesNotContain("refuses mail", "Automatic action");
       haproxy.restart();
       awaitMail(sink, "waiting.example", "a proxy is back");
-      Await.until(
-          ClusterRun.TIMEOUT,
-          "the timeline names the source",
-          () -> run.command("message", "show", id).text().contains(OF_HAPROXY));
+      awaitText(run, id, "message", "list", "--state", "delivered", "--source", OF_HAPROXY);
 
       assertThat(Files.readString(n1.errorLog()) + Files.readString(n1.outputLog()))
           .doesNotContain(PASSWORD);
@@ -109,7 +93,25 @@ class ProxyClusterTest {
       run.queue("after.example", DELIVERIES);
       awaitMail(sink, "after.example", "a node is killed");
       assertThat(sink.sources("after.example")).containsOnlyKeys(OF_HAPROXY);
+
+      String rule =
+          "    receivers: { default: { automation: [{ when: unserved, after: 1s, do: change_zone, zone: spare }] } }\n";
+      applied = run.apply(document + rule, "--force");
+      assertThat(applied.status()).as(applied.text()).isZero();
+      haproxy.kill();
+      run.queue("moved.example", DELIVERIES);
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "mail in the other zone",
+          () -> run.arrived("moved.example") >= DELIVERIES);
     }
+  }
+
+  private static void awaitText(ZoneRun run, String text, String... command) throws Exception {
+    Await.until(
+        ClusterRun.TIMEOUT,
+        command[0] + " shows " + text,
+        () -> run.command(command).text().contains(text));
   }
 
   private static void awaitMail(RecordingSink sink, String domain, String state) throws Exception {
