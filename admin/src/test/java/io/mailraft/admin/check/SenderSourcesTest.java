@@ -35,6 +35,9 @@ class SenderSourcesTest {
         pods:
           senderDomains: [pods.example.com]
           pool: [{ node: n2, name: n2.example.com, publicAddress: 198.51.100.7 }]
+        proxied:
+          senderDomains: [proxied.example.com]
+          pool: [{ address: 198.51.100.9, name: out.example.com, proxy: { socks5: "10.0.0.6:1080" } }]
         relay:
           host: relay.example
           recipientDomains: [relayed.example]
@@ -80,6 +83,12 @@ class SenderSourcesTest {
   void a_source_named_by_its_node_can_have_a_public_address() throws Exception {
     assertThat(sources("pods.example.com", "10.0.0.7"))
         .contains("pods 198.51.100.7 n2.example.com");
+  }
+
+  @Test
+  void a_source_with_a_proxy_has_the_address_of_the_proxy() throws Exception {
+    assertThat(sources("proxied.example.com", "10.0.0.7"))
+        .contains("proxied 198.51.100.9 out.example.com");
   }
 
   @Test

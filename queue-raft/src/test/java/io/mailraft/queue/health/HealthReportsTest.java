@@ -38,6 +38,21 @@ class HealthReportsTest {
   }
 
   @Test
+  void a_zone_has_no_source_if_all_nodes_that_answer_report_it() {
+    List<String> nodes = List.of("n2", "n3");
+    assertThat(reports.haveNoSource(nodes, "bulk")).isFalse();
+    faults.reportZonesWithoutSource(() -> Set.of("bulk"));
+    exchange();
+    assertThat(reports.haveNoSource(nodes, "bulk")).isTrue();
+    assertThat(reports.haveNoSource(nodes, "codes")).isFalse();
+
+    reports.refresh(Set.copyOf(nodes));
+    requests.get(1).complete(faults.report());
+    requests.get(2).complete(HealthReport.getDefaultInstance());
+    assertThat(reports.haveNoSource(nodes, "bulk")).isFalse();
+  }
+
+  @Test
   void a_fault_keeps_its_start_while_its_detail_changes_and_ends_with_its_cause() {
     exchange();
     millis.set(2000);
