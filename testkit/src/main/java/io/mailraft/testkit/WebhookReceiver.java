@@ -19,7 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 
-/** HTTP server on loopback that records the requests of webhooks. */
+/** HTTP server that records the requests of webhooks. */
 public final class WebhookReceiver implements AutoCloseable {
   private static final InetSocketAddress ADDRESS =
       new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
@@ -58,9 +58,14 @@ public final class WebhookReceiver implements AutoCloseable {
     }
   }
 
-  /** Starts the server on a free port. */
+  /** Starts the server on a free port of 127.0.0.1. */
   public WebhookReceiver() throws IOException {
-    this(HttpServer.create(ADDRESS, BACKLOG), "http");
+    this(ADDRESS.getAddress());
+  }
+
+  /** Starts the server on a free port of this IPv4 address. */
+  public WebhookReceiver(InetAddress address) throws IOException {
+    this(HttpServer.create(new InetSocketAddress(address, 0), BACKLOG), "http");
   }
 
   /** Starts a server with TLS on a free port. */
@@ -89,7 +94,9 @@ public final class WebhookReceiver implements AutoCloseable {
 
   /** Returns a URL of this server. */
   public URI url(String path) {
-    return URI.create(scheme + "://127.0.0.1:" + server.getAddress().getPort() + path);
+    InetSocketAddress address = server.getAddress();
+    return URI.create(
+        scheme + "://" + address.getAddress().getHostAddress() + ":" + address.getPort() + path);
   }
 
   /** Returns all requests so far, also those that were not accepted. */

@@ -16,12 +16,17 @@ final class ClusterConfigs {
 
   /**
    * Writes the config file of each node, and certificates if a node does not listen on 127.0.0.1.
+   *
+   * @param members nodes that found the cluster
    */
-  static void write(List<NodeProcess> nodes, Path directory, LocalCluster.Options options)
+  static void write(
+      List<NodeProcess> nodes,
+      List<NodeProcess> members,
+      Path directory,
+      LocalCluster.Options options)
       throws IOException {
     String peers =
-        nodes.stream()
-            .limit(options.nodes())
+        members.stream()
             .map(
                 node ->
                     "%s: \"%s:%d\""

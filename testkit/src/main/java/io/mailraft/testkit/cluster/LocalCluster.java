@@ -227,7 +227,8 @@ public final class LocalCluster implements AutoCloseable {
               options.javaOptions(),
               options.environment(id)));
     }
-    ClusterConfigs.write(List.copyOf(nodes.values()), directory, options);
+    List<NodeProcess> all = List.copyOf(nodes.values());
+    ClusterConfigs.write(all, all.subList(0, options.nodes()), directory, options);
     LocalCluster cluster = new LocalCluster(directory, options, nodes);
     Runtime.getRuntime().addShutdownHook(cluster.shutdownHook);
     return cluster;
@@ -255,6 +256,17 @@ public final class LocalCluster implements AutoCloseable {
    */
   public void prepareJoin(NodeProcess node) throws IOException {
     ClusterConfigs.writeForJoin(node, directory, options);
+  }
+
+  /**
+   * Replaces all config files and certificates, so that the present members found a new cluster.
+   * The nodes must be stopped, and their data directories empty.
+   */
+  public void prepareNewCluster(int shards) throws IOException {
+    for (NodeProcess node : nodes.values()) {
+      Files.deleteIfExists(Path.of(node.configFile() + ".joined"));
+    }
+    ClusterConfigs.write(allNodes(), nodes(), directory, options.withShards(shards));
   }
 
   /** Adds a node that has joined the cluster to {@link #nodes}. */
