@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Network of nodes. Each node has a network namespace of its own, connected to a bridge. The bridge
@@ -27,8 +28,10 @@ import java.util.regex.Pattern;
  */
 public final class NodeNetwork implements AutoCloseable {
   private static final int NETWORKS_MAX = 250;
-  private static final int NODES_MAX = 99;
+  private static final int NODES_MAX = 40;
+  private static final int HOST_ADDRESSES = 8;
   private static final int FIRST_NODE_ADDRESS = 11;
+  private static final int FIRST_SECOND_ADDRESS = 61;
   private static final int FIRST_LOOPBACK_ADDRESS = 111;
   private static final int PERMILLE = 1000;
 
@@ -83,8 +86,9 @@ public final class NodeNetwork implements AutoCloseable {
     network.cleanupStack.push(() -> SystemCommands.run("ip", "link", "delete", network.bridge()));
     network.cleanupStack.push(() -> SystemCommands.run("ip", "netns", "delete", network.bridge()));
     try {
-      SystemCommands.run(
-          "ip", "address", "add", network.address() + "/24", "dev", network.bridge());
+      for (String address : network.hostAddresses()) {
+        SystemCommands.run("ip", "address", "add", address + "/24", "dev", network.bridge());
+      }
       SystemCommands.run("ip", "link", "set", network.bridge(), "up");
       network.allowForwarding();
       for (String node : nodes) {
@@ -212,6 +216,20 @@ public final class NodeNetwork implements AutoCloseable {
   /** Returns the address of this process in the network, for sinks and clients. */
   public String address() {
     return "10.77." + number + ".1";
+  }
+
+  /** Returns all addresses of this process in the network, for several MX hosts. */
+  public List<String> hostAddresses() {
+    return IntStream.rangeClosed(1, HOST_ADDRESSES)
+        .mapToObj(host -> "10.77." + number + "." + host)
+        .toList();
+  }
+
+  /** Gives a node a second address, for example for a pool, and returns it. */
+  public String addSecondAddress(String node) throws IOException {
+    String address = "10.77." + number + "." + (FIRST_SECOND_ADDRESS + indexOf(node));
+    runInNamespace(node, "", "ip", "address", "add", address + "/24", "dev", "eth0");
+    return address;
   }
 
   /** Returns the network with its prefix length, for lists of allowed clients. */
