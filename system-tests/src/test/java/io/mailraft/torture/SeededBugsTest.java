@@ -5,18 +5,20 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.RunResult;
+import io.mailraft.torture.faults.NodeNetwork;
 import io.mailraft.torture.plan.BugScenario;
 import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
+import io.mailraft.torture.plan.LoadKind;
 import io.mailraft.torture.seededbugs.SeededBug;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
@@ -37,6 +39,9 @@ class SeededBugsTest {
     for (FaultKind fault : options.faults()) {
       Optional<String> reason = MachineSetup.unavailable(fault);
       assumeTrue(reason.isEmpty(), () -> fault.label() + ": " + reason.orElse(""));
+    }
+    if (options.load() == LoadKind.ALL) {
+      NodeNetwork.unavailable().ifPresent(Assumptions::abort);
     }
     RunResult result = TortureRun.perform(options, System.err::println);
     result.lines().forEach(System.err::println);
@@ -61,18 +66,23 @@ class SeededBugsTest {
     assumeTrue(
         List.of(selection.split("[, ]+", -1)).contains(bug.label()), () -> "not in " + selection);
     BugScenario bugScenario = BugScenario.of(bug);
-    RunResult result = run(TortureOptions.ofPlan(SEED, bugScenario.plan()).withSeededBug(bug));
+    RunResult result =
+        run(TortureOptions.ofPlan(SEED, bugScenario.plan(), bugScenario.load()).withSeededBug(bug));
     assertThat(result.failed(bugScenario.check())).isTrue();
     assertThat(result.failed(Check.SEEDED)).isFalse();
   }
 
-  @Test
-  void without_a_bug_the_same_faults_cause_no_finding() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void without_a_bug_the_same_faults_cause_no_finding(LoadKind load) throws Exception {
     Set<FaultPlan.Round> rounds = new LinkedHashSet<>();
     for (SeededBug bug : SeededBug.values()) {
-      rounds.addAll(BugScenario.of(bug).plan().rounds());
+      BugScenario scenario = BugScenario.of(bug);
+      if (scenario.load() == load) {
+        rounds.addAll(scenario.plan().rounds());
+      }
     }
     List<FaultPlan.Round> all = new ArrayList<>(rounds);
-    assertThat(run(TortureOptions.ofPlan(SEED, new FaultPlan(all))).findings()).isEmpty();
+    assertThat(run(TortureOptions.ofPlan(SEED, new FaultPlan(all), load)).findings()).isEmpty();
   }
 }

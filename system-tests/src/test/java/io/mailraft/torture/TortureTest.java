@@ -7,6 +7,7 @@ import io.mailraft.torture.check.RunResult;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
+import io.mailraft.torture.plan.LoadKind;
 import io.mailraft.torture.seededbugs.SeededBug;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +37,8 @@ class TortureTest {
 
   private static RunResult run(
       long seed, int seconds, Set<FaultKind> faults, Optional<SeededBug> bug) throws Exception {
-    TortureOptions options = TortureOptions.ofSeed(seed, 3, 1, seconds, faults, RATE);
+    TortureOptions options =
+        TortureOptions.ofSeed(seed, 3, 1, seconds, faults, LoadKind.SMTP, RATE);
     return run(bug.map(options::withSeededBug).orElse(options));
   }
 
@@ -69,6 +71,7 @@ class TortureTest {
                 1,
                 SECONDS_MAX,
                 plan.faults(),
+                LoadKind.SMTP,
                 RATE,
                 Optional.empty(),
                 Optional.of(plan),

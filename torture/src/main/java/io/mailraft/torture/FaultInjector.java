@@ -17,6 +17,13 @@ interface FaultInjector {
   void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws Exception;
 
   /**
+   * Changes or renews a sickness after half of its time.
+   *
+   * @throws Exception if the fault cannot be changed; this ends the run
+   */
+  default void onHalfTime(List<NodeProcess> nodes) throws Exception {}
+
+  /**
    * Removes the fault, even if a node has exited. The recovery restarts such nodes, so this method
    * does not have to.
    *

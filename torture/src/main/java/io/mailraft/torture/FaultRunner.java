@@ -44,10 +44,12 @@ final class FaultRunner {
   private final Map<FaultKind, FaultInjector> injectors;
   private final DisruptionLog disruptions;
   private final LeadershipMonitor leadership;
+  private final Optional<SicknessObserver> observer;
   private final Timeouts timeouts;
   private final Consumer<String> log;
 
   /**
+   * @param observer required for sicknesses
    * @param log receives a line for each fault that begins or ends
    */
   FaultRunner(
@@ -55,12 +57,14 @@ final class FaultRunner {
       Map<FaultKind, FaultInjector> injectors,
       DisruptionLog disruptions,
       LeadershipMonitor leadership,
+      Optional<SicknessObserver> observer,
       Timeouts timeouts,
       Consumer<String> log) {
     this.cluster = cluster;
     this.injectors = injectors;
     this.disruptions = disruptions;
     this.leadership = leadership;
+    this.observer = observer;
     this.timeouts = timeouts;
     this.log = log;
   }
@@ -71,7 +75,11 @@ final class FaultRunner {
    * concurrently.
    */
   FaultResult inject(FaultInjection faultInjection) throws Exception {
-    List<NodeProcess> selected = selectTargets(faultInjection);
+    List<NodeProcess> selected = new ArrayList<>(selectTargets(faultInjection));
+    if (faultInjection.fault().cutsLink()) {
+      List<NodeProcess> members = cluster.nodes();
+      selected.add(members.get((members.indexOf(selected.getFirst()) + 1) % members.size()));
+    }
     TortureRun.sleep(faultInjection.delayMillis());
     FaultKind fault = faultInjection.fault();
     FaultInjector injector =
@@ -92,11 +100,19 @@ final class FaultRunner {
         "fault started: %s nodes=%s affectsShards=%b"
             .formatted(fault.label(), nodesText, affectsPath));
     injector.inject(faultInjection, targets);
-    TortureRun.sleep(faultInjection.millis());
-    for (NodeProcess node : targets) {
-      unexpectedExit(node, injector.expectedExitCodes()).ifPresent(findings::add);
+    try {
+      if (fault.isSickness()) {
+        observer.orElseThrow().observe(faultInjection, injector, targets);
+      } else {
+        TortureRun.sleep(faultInjection.millis());
+      }
+      for (NodeProcess node : targets) {
+        unexpectedExit(node, injector.expectedExitCodes()).ifPresent(findings::add);
+      }
+    } finally {
+      // Also after an exception, because a node with a hung disk cannot be killed.
+      injector.heal(targets);
     }
-    injector.heal(targets);
     log.accept("fault ended: %s nodes=%s".formatted(fault.label(), nodesText));
     Map<String, DataLoss> lost = new TreeMap<>();
     targets.forEach(

@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -43,10 +45,20 @@ final class LoadClients implements AutoCloseable {
   private final Map<String, Integer> acceptedByNode = new ConcurrentHashMap<>();
   private final List<Thread> threads = new ArrayList<>();
   private final CountDownLatch stop = new CountDownLatch(1);
+  private final int sessions;
+
+  /** A session holds a permit while it submits a message. A pause holds all of them. */
+  private final Semaphore submitting;
+
+  private boolean paused;
   private volatile boolean cancelled;
   private volatile String lastError = "none";
 
-  private LoadClients(
+  /**
+   * @param sessions number of sessions
+   * @param rate maximum number of messages per second, for all sessions together
+   */
+  LoadClients(
       MessageGenerator messageGenerator,
       OutcomeLedger ledger,
       Map<String, InetSocketAddress> targets,
@@ -54,29 +66,34 @@ final class LoadClients implements AutoCloseable {
       int rate) {
     this.messageGenerator = messageGenerator;
     this.ledger = ledger;
+    this.sessions = sessions;
+    this.submitting = new Semaphore(sessions, true);
     this.targets =
         targets.entrySet().stream().map(e -> new Target(e.getKey(), e.getValue())).toList();
     this.intervalNanos = TimeUnit.SECONDS.toNanos(1) * sessions / rate;
   }
 
-  /**
-   * Starts the sessions.
-   *
-   * @param sessions number of sessions
-   * @param rate maximum number of messages per second, for all sessions together
-   */
-  static LoadClients start(
-      MessageGenerator messageGenerator,
-      OutcomeLedger ledger,
-      Map<String, InetSocketAddress> targets,
-      int sessions,
-      int rate) {
-    LoadClients clients = new LoadClients(messageGenerator, ledger, targets, sessions, rate);
+  /** Starts the sessions. */
+  void start() {
     for (int i = 0; i < sessions; i++) {
-      Session session = clients.new Session(i);
-      clients.threads.add(Thread.ofVirtual().name("client-" + i).start(session::run));
+      threads.add(Thread.ofVirtual().name("client-" + i).start(new Session(i)::run));
     }
-    return clients;
+  }
+
+  /** Waits until the messages in progress are accepted. No others follow until {@link #resume}. */
+  synchronized void pause(Duration timeout) throws InterruptedException, TimeoutException {
+    if (!submitting.tryAcquire(sessions, timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new TimeoutException("the cluster does not accept mail: " + lastError);
+    }
+    paused = true;
+  }
+
+  /** Ends a pause, if there is one. */
+  synchronized void resume() {
+    if (paused) {
+      paused = false;
+      submitting.release(sessions);
+    }
   }
 
   /** Returns the number of accepted messages by node. */
@@ -132,7 +149,12 @@ final class LoadClients implements AutoCloseable {
     void run() {
       try {
         for (int sent = 1; !stop.await(intervalNanos, TimeUnit.NANOSECONDS); sent++) {
-          submit(messageGenerator.message(next.getAndIncrement()));
+          submitting.acquire();
+          try {
+            submit(messageGenerator.message(next.getAndIncrement()));
+          } finally {
+            submitting.release();
+          }
           if (sent % MESSAGES_PER_NODE == 0) {
             nodeIndex++;
             closeSession();

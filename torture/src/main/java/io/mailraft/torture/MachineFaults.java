@@ -17,6 +17,11 @@ import java.util.Set;
 /** Injectors for faults of power, disk, network and clock. */
 final class MachineFaults {
   private static final Duration SLOW = Duration.ofMillis(100);
+  private static final Duration VERY_SLOW = Duration.ofSeconds(3);
+
+  /** Less than {@code queue.minFreeBytes} of the nodes. */
+  private static final long NEARLY_FULL_BYTES = 96L << 20;
+
   private static final Duration DAY = Duration.ofDays(1);
   private static final int LOSS_PERMILLE = 200;
   private static final int DELAY_MILLIS = 25;
@@ -91,11 +96,16 @@ final class MachineFaults {
   static Map<FaultKind, FaultInjector> of(MachineSetup setup) {
     Map<FaultKind, FaultInjector> injectors = new EnumMap<>(FaultKind.class);
     injectors.put(FaultKind.POWER_CUT, new PowerCut(setup));
-    injectors.put(FaultKind.DISK_FULL, new DiskFull(setup));
+    injectors.put(FaultKind.DISK_FULL, new DiskFull(setup, 0));
     injectors.put(FaultKind.READ_ONLY, new ReadOnly(setup));
-    injectors.put(FaultKind.DISK_ERROR, new SyncFault(false));
-    injectors.put(FaultKind.DISK_SLOW, new SyncFault(true));
+    injectors.put(FaultKind.DISK_ERROR, new SyncFault(Duration.ZERO));
+    injectors.put(FaultKind.DISK_SLOW, new SyncFault(SLOW));
+    injectors.put(FaultKind.DISK_VERY_SLOW, new SyncFault(VERY_SLOW));
+    injectors.put(FaultKind.DISK_STAYS_READ_ONLY, new ReadOnly(setup));
+    injectors.put(FaultKind.DISK_NEARLY_FULL, new DiskFull(setup, NEARLY_FULL_BYTES));
+    injectors.put(FaultKind.DISK_HUNG, new DiskHung(setup));
     injectors.put(FaultKind.CLOCK, new ClockJump(setup));
+    injectors.put(FaultKind.WRONG_CLOCK, new ClockJump(setup));
     ActiveNetworkFaults network = new ActiveNetworkFaults(setup);
     injectors.put(FaultKind.CUT, new NetworkFault(network, forEachNode(NodeNetwork::cut)));
     injectors.put(FaultKind.ISOLATE, new NetworkFault(network, forEachNode(NodeNetwork::isolate)));
@@ -160,11 +170,37 @@ final class MachineFaults {
     }
   }
 
-  private record DiskFull(MachineSetup setup) implements FaultInjector {
+  private record DiskHung(MachineSetup setup) implements FaultInjector {
     @Override
     public void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws IOException {
       for (NodeProcess node : nodes) {
-        setup.disk(node.id()).fill();
+        setup.disk(node.id()).freeze();
+      }
+    }
+
+    @Override
+    public void heal(List<NodeProcess> nodes) throws IOException {
+      for (NodeProcess node : nodes) {
+        setup.disk(node.id()).thaw();
+      }
+    }
+
+    @Override
+    public boolean mayExitLater() {
+      return true;
+    }
+
+    @Override
+    public Set<Integer> expectedExitCodes() {
+      return Set.of(ExitCodes.DISK_ERROR);
+    }
+  }
+
+  private record DiskFull(MachineSetup setup, long leftBytes) implements FaultInjector {
+    @Override
+    public void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws IOException {
+      for (NodeProcess node : nodes) {
+        setup.disk(node.id()).fill(leftBytes);
       }
     }
 
@@ -217,11 +253,16 @@ final class MachineFaults {
   /** Fault of fdatasync and fsync: one error per call and thread, or a delay. */
   private static final class SyncFault implements FaultInjector {
     private static final String SYNC_CALLS = "fdatasync,fsync";
+    private final Duration delay;
     private final boolean slow;
     private final Map<String, SyscallFault> faultsByNode = new HashMap<>();
 
-    SyncFault(boolean slow) {
-      this.slow = slow;
+    /**
+     * @param delay delay of each call; zero for errors
+     */
+    SyncFault(Duration delay) {
+      this.delay = delay;
+      this.slow = delay.isPositive();
     }
 
     @Override
@@ -231,7 +272,7 @@ final class MachineFaults {
         faultsByNode.put(
             node.id(),
             slow
-                ? SyscallFault.slow(node.pid(), SYNC_CALLS, SLOW)
+                ? SyscallFault.slow(node.pid(), SYNC_CALLS, delay)
                 : SyscallFault.failing(node.pid(), SYNC_CALLS, "EIO", 1));
       }
     }

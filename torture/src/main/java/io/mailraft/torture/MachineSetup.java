@@ -6,13 +6,17 @@ import io.mailraft.torture.faults.LoopDisk;
 import io.mailraft.torture.faults.NodeNetwork;
 import io.mailraft.torture.faults.SyscallFault;
 import io.mailraft.torture.plan.FaultKind;
+import io.mailraft.torture.plan.LoadKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +29,17 @@ import java.util.stream.Stream;
 final class MachineSetup implements AutoCloseable {
   private static final long DISK_BYTES = 1L << 30;
   private static final Set<FaultKind> NEEDS_DISK =
-      EnumSet.of(FaultKind.POWER_CUT, FaultKind.DISK_FULL, FaultKind.READ_ONLY);
+      EnumSet.of(
+          FaultKind.POWER_CUT,
+          FaultKind.DISK_FULL,
+          FaultKind.READ_ONLY,
+          FaultKind.DISK_HUNG,
+          FaultKind.DISK_NEARLY_FULL,
+          FaultKind.DISK_STAYS_READ_ONLY);
   private static final Set<FaultKind> NEEDS_STRACE =
-      EnumSet.of(FaultKind.DISK_ERROR, FaultKind.DISK_SLOW);
+      EnumSet.of(FaultKind.DISK_ERROR, FaultKind.DISK_SLOW, FaultKind.DISK_VERY_SLOW);
+  private static final Set<FaultKind> NEEDS_CLOCK =
+      EnumSet.of(FaultKind.CLOCK, FaultKind.WRONG_CLOCK);
   private static final Set<FaultKind> NEEDS_NETWORK =
       EnumSet.of(
           FaultKind.CUT,
@@ -41,6 +53,7 @@ final class MachineSetup implements AutoCloseable {
   private final Map<String, LoopDisk> disks = new LinkedHashMap<>();
   private final Map<String, FakeClock> clocks = new LinkedHashMap<>();
   private final Map<String, NodeEnvironment> environments = new HashMap<>();
+  private final Map<String, String> poolAddresses = new HashMap<>();
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
   private Optional<NodeNetwork> network = Optional.empty();
 
@@ -56,13 +69,15 @@ final class MachineSetup implements AutoCloseable {
     if (NEEDS_STRACE.contains(fault)) {
       return SyscallFault.unavailable();
     }
-    if (NEEDS_NETWORK.contains(fault)) {
-      return NodeNetwork.unavailable();
+    if (NEEDS_CLOCK.contains(fault)) {
+      return FakeClock.unavailable();
     }
     if (fault == FaultKind.UPGRADE) {
       return Optional.of("needs an older build (--other DIR)");
     }
-    return fault == FaultKind.CLOCK ? FakeClock.unavailable() : Optional.empty();
+    return NEEDS_NETWORK.contains(fault) || !fault.fits(LoadKind.SMTP)
+        ? NodeNetwork.unavailable()
+        : Optional.empty();
   }
 
   /** Creates the resources that the faults of a run need. */
@@ -73,7 +88,8 @@ final class MachineSetup implements AutoCloseable {
           IntStream.rangeClosed(1, options.nodes() + options.additionalNodes())
               .mapToObj(number -> "n" + number)
               .toList(),
-          options.faults());
+          options.faults(),
+          options.load());
       return setup;
     } catch (IOException | RuntimeException e) {
       try {
@@ -85,9 +101,9 @@ final class MachineSetup implements AutoCloseable {
     }
   }
 
-  private void make(List<String> nodes, Set<FaultKind> faults) throws IOException {
+  private void make(List<String> nodes, Set<FaultKind> faults, LoadKind load) throws IOException {
     nodes.forEach(node -> environments.put(node, NodeEnvironment.DEFAULT));
-    if (faults.stream().anyMatch(NEEDS_NETWORK::contains)) {
+    if (load == LoadKind.ALL || faults.stream().anyMatch(NEEDS_NETWORK::contains)) {
       NodeNetwork created = NodeNetwork.create(nodes);
       resources.push(created);
       network = Optional.of(created);
@@ -104,19 +120,47 @@ final class MachineSetup implements AutoCloseable {
         Path data = disk.directory().resolve("data");
         environments.computeIfPresent(node, (name, environment) -> environment.withData(data));
       }
-      if (faults.contains(FaultKind.CLOCK)) {
+      Map<String, String> variables = new HashMap<>();
+      if (load == LoadKind.ALL) {
+        String poolAddress = network().addSecondAddress(node);
+        poolAddresses.put(node, poolAddress);
+        variables.put("MAILRAFT_CONFIG_NODE_SECRETSKEYFILE", secretsKeyFile().toString());
+        variables.put(
+            "MAILRAFT_CONFIG_NODE_ADDRESSES",
+            "[" + network().address(node) + ", " + poolAddress + "]");
+      }
+      if (faults.stream().anyMatch(NEEDS_CLOCK::contains)) {
         FakeClock clock = FakeClock.create(directory.resolve("clock-" + node));
         resources.push(clock);
         clocks.put(node, clock);
-        environments.computeIfPresent(
-            node, (name, environment) -> environment.withVariables(clock.environment()));
+        variables.putAll(clock.environment());
       }
+      environments.computeIfPresent(
+          node, (name, environment) -> environment.withVariables(variables));
     }
+  }
+
+  /** Returns a key for secrets that all nodes share, and that outlives their data directories. */
+  private Path secretsKeyFile() throws IOException {
+    Path file = directory.resolve("secrets.key");
+    if (!Files.exists(file)) {
+      byte[] key = new byte[32];
+      new SecureRandom().nextBytes(key);
+      Files.createFile(
+          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      Files.writeString(file, HexFormat.of().formatHex(key) + "\n");
+    }
+    return file;
   }
 
   /** Returns the environment of each node. */
   Map<String, NodeEnvironment> environments() {
     return Map.copyOf(environments);
+  }
+
+  /** Returns the address of each node in the pool of the application. */
+  Map<String, String> poolAddresses() {
+    return Map.copyOf(poolAddresses);
   }
 
   /** Returns the address at which nodes reach a sink in this process. */

@@ -55,7 +55,8 @@ final class MembershipChanges {
     Optional<String> attempt(NodeProcess node) throws IOException, InterruptedException;
   }
 
-  private record Result(int exitStatus, String output) {}
+  /** Result of a command. */
+  record Result(int exitStatus, String output) {}
 
   private final LocalCluster cluster;
   private final OutcomeLedger ledger;
@@ -303,7 +304,7 @@ final class MembershipChanges {
   }
 
   /** Runs a command on the machine of a node, and returns its output. */
-  private static Result run(NodeProcess node, Stream<String> command, List<String> options)
+  static Result run(NodeProcess node, Stream<String> command, List<String> options)
       throws IOException, InterruptedException {
     ProcessBuilder builder =
         node.operate(Stream.concat(command, options.stream()).toArray(String[]::new));

@@ -35,18 +35,15 @@ final class NodeRepair {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private final LocalCluster cluster;
-  private final int groups;
   private final Duration timeout;
   private final Consumer<String> log;
 
   /**
-   * @param groups number of groups of which each node has a replica
    * @param timeout timeout of the failing start, and of the rejoin
    * @param log receives the result of the start
    */
-  NodeRepair(LocalCluster cluster, int groups, Duration timeout, Consumer<String> log) {
+  NodeRepair(LocalCluster cluster, Duration timeout, Consumer<String> log) {
     this.cluster = cluster;
-    this.groups = groups;
     this.timeout = timeout;
     this.log = log;
   }
@@ -124,11 +121,14 @@ final class NodeRepair {
   private boolean allReplicasReadable(NodeProcess node) {
     try {
       VerifyStateResponse response = cluster.verifyState(VERIFY_MAX);
-      return response.getReplicasList().stream()
-              .filter(replica -> replica.getNode().equals(node.id()))
-              .filter(replica -> replica.getError().isEmpty())
-              .count()
-          == groups;
+      long groups =
+          response.getReplicasList().stream().map(replica -> replica.getGroup()).distinct().count();
+      return groups > 0
+          && response.getReplicasList().stream()
+                  .filter(replica -> replica.getNode().equals(node.id()))
+                  .filter(replica -> replica.getError().isEmpty())
+                  .count()
+              == groups;
     } catch (UnreachableException e) {
       return false; // A leader election is in progress; the caller retries.
     }
@@ -166,7 +166,7 @@ final class NodeRepair {
   }
 
   /** Deletes the old data that the repair command kept. */
-  private static void removeOld(NodeProcess node) throws IOException {
+  static void removeOld(NodeProcess node) throws IOException {
     List<Path> oldDirectories;
     try (Stream<Path> all = Files.list(node.dataDirectory())) {
       oldDirectories =

@@ -3,13 +3,16 @@ package io.mailraft.torture;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeLauncher;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.application.ApplicationServers;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ElectionCheck;
 import io.mailraft.torture.check.OutcomeLedger;
+import io.mailraft.torture.check.Violations;
 import io.mailraft.torture.faults.CleanupStack;
 import io.mailraft.torture.plan.FaultKind;
+import io.mailraft.torture.plan.LoadKind;
 import io.mailraft.torture.seededbugs.SeededBug;
 import io.mailraft.torture.seededbugs.SeededBugAgent;
 import java.io.IOException;
@@ -29,17 +32,14 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Cluster, sink and fault injectors of a run. */
+/** Cluster, clients, receivers and fault injectors of a run. */
 final class TestBed implements AutoCloseable {
-  /**
-   * Settings of the nodes. The HELO name tells the sink which node connects. Retry delays and
-   * timeouts are short, so that a sink that hangs does not block a node for long. The queue
-   * settings fit small disks.
-   */
-  private static final String SETTINGS =
-      "delivery: { helo: \"${node}.example\", retry: [1s, 2s], commandTimeout: 10s,"
-          + " dataStartTimeout: 10s, dataBlockTimeout: 10s, dataEndTimeout: 4s }\n"
-          + "queue: { minFreeBytes: 128MiB, snapshotLogBytes: 24MiB }\n";
+  /** Short retry delays and timeouts, so that a sink that hangs does not block a node for long. */
+  private static final String SINK_SETTINGS =
+      "retry: [1s, 2s], commandTimeout: 10s, dataStartTimeout: 10s, dataBlockTimeout: 10s,"
+          + " dataEndTimeout: 4s";
+
+  private static final int SESSIONS_PER_NODE = 3;
 
   private final TortureOptions options;
   private final DisruptionLog disruptions = new DisruptionLog();
@@ -49,6 +49,9 @@ final class TestBed implements AutoCloseable {
   private final UnreliableSink sink;
   private final NodeBuilds builds;
   private final LocalCluster cluster;
+  private final Violations violations = new Violations();
+  private final Optional<ApplicationServers> servers;
+  private final LoadClients clients;
 
   private TestBed(TortureOptions options) throws IOException {
     this.options = options;
@@ -58,6 +61,13 @@ final class TestBed implements AutoCloseable {
       InetAddress address = InetAddress.ofLiteral(setup.sinkAddress());
       this.sink = UnreliableSink.start(ledger, new InetSocketAddress(address, 0));
       cleanupStack.push(sink::close);
+      this.servers =
+          options.load() == LoadKind.ALL
+              ? Optional.of(
+                  new ApplicationServers(
+                      setup.network(), setup.poolAddresses(), ledger, violations))
+              : Optional.empty();
+      servers.ifPresent(started -> cleanupStack.push(started::close));
       this.builds =
           new NodeBuilds(
               NodeLauncher.script(),
@@ -70,14 +80,44 @@ final class TestBed implements AutoCloseable {
                   .withLauncher(builds)
                   .withShards(options.shards())
                   .withSink(new InetSocketAddress(address, sink.port()))
-                  .withSettings(SETTINGS)
+                  .withSettings(settings(setup, servers))
                   .withEnvironments(setup.environments())
                   .withJavaOptions(javaOptions().toArray(String[]::new)));
       cleanupStack.push(cluster::close);
+      this.clients =
+          new LoadClients(
+              new MessageGenerator(options.seed()),
+              ledger,
+              cluster.smtp(),
+              options.nodes() * SESSIONS_PER_NODE,
+              options.rate());
+      cleanupStack.push(clients::close);
     } catch (IOException | RuntimeException e) {
       cleanupStack.after(e);
       throw e;
     }
+  }
+
+  /**
+   * Returns the settings of the nodes. The HELO name shows the sink which node connects. The queue
+   * settings fit small disks. With the application, the settings for the sink are in the cluster
+   * document instead, so that other zones keep the defaults.
+   */
+  private static String settings(MachineSetup setup, Optional<ApplicationServers> servers) {
+    return "queue: { minFreeBytes: 128MiB, snapshotLogBytes: 24MiB }\n"
+        + "delivery: { helo: \"${node}.example\""
+        + servers
+            .map(
+                started ->
+                    " }\ndns: { servers: [\"%s:%d\"] }\n"
+                        .formatted(setup.sinkAddress(), started.dnsPort()))
+            .orElse(", " + SINK_SETTINGS + " }\n");
+  }
+
+  /** Returns the settings of the zone of the sink, for the cluster document. */
+  String sinkZone() {
+    return "{ host: %s, port: %d, receivers: { default: { %s } } }"
+        .formatted(setup.sinkAddress(), sink.port(), SINK_SETTINGS);
   }
 
   private List<String> javaOptions() throws IOException {
@@ -107,6 +147,28 @@ final class TestBed implements AutoCloseable {
   /** Creates all parts, but does not start the nodes. */
   static TestBed create(TortureOptions options) throws IOException {
     return new TestBed(options);
+  }
+
+  TortureOptions options() {
+    return options;
+  }
+
+  MachineSetup setup() {
+    return setup;
+  }
+
+  LoadClients clients() {
+    return clients;
+  }
+
+  /** Returns the servers of the application, if the load has one. */
+  Optional<ApplicationServers> servers() {
+    return servers;
+  }
+
+  /** Returns the violations of checks that do not end the rounds. */
+  Violations violations() {
+    return violations;
   }
 
   DisruptionLog disruptions() {

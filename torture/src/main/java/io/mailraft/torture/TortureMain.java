@@ -3,8 +3,10 @@ package io.mailraft.torture;
 import io.mailraft.testkit.cluster.NodeLauncher;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.check.RunResult;
+import io.mailraft.torture.faults.NodeNetwork;
 import io.mailraft.torture.plan.BugScenario;
 import io.mailraft.torture.plan.FaultKind;
+import io.mailraft.torture.plan.LoadKind;
 import io.mailraft.torture.seededbugs.SeededBug;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -13,6 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -27,7 +31,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Starts a cluster on this machine, submits mail to all nodes, injects faults derived from"
           + " the seed, and checks that no message was lost, changed, or duplicated without a"
-          + " matching fault.",
+          + " matching fault. Some faults make a minority of the nodes sick for a minute or more;"
+          + " the other nodes must accept and deliver mail meanwhile.",
       "Exit status: 0 if all checks pass, 1 if a check fails, 2 for an invalid command line, 70"
           + " after an internal error."
     },
@@ -80,7 +85,7 @@ public final class TortureMain implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "60",
       description =
-          "Maximum number of messages per second (default: ${DEFAULT-VALUE}). The rate multiplied"
+          "Maximum number of SMTP messages per second (default: ${DEFAULT-VALUE}). The rate multiplied"
               + " by the duration in seconds must not exceed "
               + OutcomeLedger.MESSAGES_MAX
               + ".")
@@ -90,9 +95,19 @@ public final class TortureMain implements Callable<Integer> {
       names = "--faults",
       paramLabel = "LIST",
       description =
-          "Comma-separated list of faults, see below (default: all faults that this machine"
-              + " supports).")
+          "Comma-separated list of faults, see below (default: all faults that this machine and"
+              + " the load support). With none and a high --rate, the run checks that load alone"
+              + " makes no node sick.")
   private Optional<String> faults = Optional.empty();
+
+  @Option(
+      names = "--load",
+      paramLabel = "smtp|all",
+      description =
+          "smtp: SMTP clients and one relay host. all: also HTTP with idempotency keys, MX lookups,"
+              + " a pool, a throttle, sendAt, deliverBy, webhooks and operations on the queue;"
+              + " needs root (default: all, but smtp without root or with --other).")
+  private Optional<LoadKind> load = Optional.empty();
 
   @Option(
       names = "--plant",
@@ -134,7 +149,20 @@ public final class TortureMain implements Callable<Integer> {
     CommandLine line = new CommandLine(new TortureMain());
     line.setOut(out);
     line.setErr(err);
-    line.getCommandSpec().usageMessage().footer("", "Faults: " + FaultKind.labels());
+    line.getCommandSpec()
+        .usageMessage()
+        .footer(
+            "",
+            "Faults: " + labels(fault -> fault.fits(LoadKind.SMTP) && fault.fits(LoadKind.ALL)),
+            "",
+            "Faults for --load smtp only: " + labels(fault -> !fault.fits(LoadKind.ALL)),
+            "",
+            "Faults that last a minute or more, for --load all: " + labels(FaultKind::isSickness),
+            "",
+            "Maintenance, for --load all: " + labels(FaultKind::isMaintenance),
+            "",
+            "Bugs for --plant: " + SeededBug.labels());
+    line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setExecutionExceptionHandler(
         (exception, commandLine, parseResult) -> {
           err.println("torture/run: internal error: " + exception);
@@ -144,6 +172,13 @@ public final class TortureMain implements Callable<Integer> {
           return EXIT_INTERNAL;
         });
     return line.execute(args);
+  }
+
+  private static String labels(Predicate<FaultKind> filter) {
+    return Stream.of(FaultKind.values())
+        .filter(filter)
+        .map(FaultKind::label)
+        .collect(Collectors.joining(", "));
   }
 
   @Override
@@ -163,16 +198,16 @@ public final class TortureMain implements Callable<Integer> {
   /**
    * Returns the faults that this machine supports. Prints the others to stderr, with the reason.
    */
-  private Set<FaultKind> supportedFaults() throws InterruptedException {
+  private Set<FaultKind> supportedFaults(LoadKind selectedLoad) throws InterruptedException {
     EnumSet<FaultKind> supported = EnumSet.noneOf(FaultKind.class);
     for (FaultKind fault : FaultKind.values()) {
       Optional<String> reason =
           fault == FaultKind.UPGRADE && other.isPresent()
               ? Optional.empty()
               : MachineSetup.unavailable(fault);
-      if (reason.isEmpty()) {
+      if (reason.isEmpty() && fault.fits(selectedLoad)) {
         supported.add(fault);
-      } else {
+      } else if (reason.isPresent()) {
         spec.commandLine()
             .getErr()
             .println("fault not possible: " + fault.label() + ": " + reason.get());
@@ -202,10 +237,18 @@ public final class TortureMain implements Callable<Integer> {
       if (plant.isPresent()
           && Stream.of(seed, minutes, seconds, faults).allMatch(Optional::isEmpty)) {
         SeededBug bug = SeededBug.parse(plant.get());
-        return TortureOptions.ofPlan(SCENARIO_SEED, BugScenario.of(bug).plan()).withSeededBug(bug);
+        BugScenario scenario = BugScenario.of(bug);
+        return TortureOptions.ofPlan(SCENARIO_SEED, scenario.plan(), scenario.load())
+            .withSeededBug(bug);
+      }
+      Optional<String> noNetwork = NodeNetwork.unavailable();
+      LoadKind selectedLoad =
+          load.orElse(noNetwork.isEmpty() && other.isEmpty() ? LoadKind.ALL : LoadKind.SMTP);
+      if (selectedLoad == LoadKind.ALL && noNetwork.isPresent()) {
+        throw new IllegalArgumentException("--load all " + noNetwork.get());
       }
       Set<FaultKind> selected =
-          faults.isPresent() ? FaultKind.parse(faults.get()) : supportedFaults();
+          faults.isPresent() ? FaultKind.parse(faults.get()) : supportedFaults(selectedLoad);
       TortureOptions options =
           TortureOptions.ofSeed(
               seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(1, 1_000_000)),
@@ -213,6 +256,7 @@ public final class TortureMain implements Callable<Integer> {
               shards,
               duration,
               selected,
+              selectedLoad,
               rate);
       if (selected.contains(FaultKind.UPGRADE) && other.isEmpty()) {
         throw new IllegalArgumentException(

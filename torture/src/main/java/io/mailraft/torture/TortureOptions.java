@@ -4,6 +4,7 @@ import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.plan.BugScenario;
 import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
+import io.mailraft.torture.plan.LoadKind;
 import io.mailraft.torture.plan.PlannedMembers;
 import io.mailraft.torture.seededbugs.SeededBug;
 import java.nio.file.Path;
@@ -18,7 +19,8 @@ import java.util.Set;
  * @param shards number of shards, 1 to 8
  * @param seconds duration of the fault injection
  * @param faults faults that the run may inject
- * @param rate messages per second, for all clients together
+ * @param load parts of the product that the clients use
+ * @param rate messages per second, for all SMTP clients together
  * @param seededBug bug that is added to every node
  * @param plan plan that replaces the plan derived from the seed
  * @param timeouts timeouts of the checks
@@ -31,6 +33,7 @@ public record TortureOptions(
     int shards,
     int seconds,
     Set<FaultKind> faults,
+    LoadKind load,
     int rate,
     Optional<SeededBug> seededBug,
     Optional<FaultPlan> plan,
@@ -50,6 +53,13 @@ public record TortureOptions(
               + " messages; reduce the duration or the rate");
     }
     faults = Set.copyOf(faults);
+    for (FaultKind fault : faults) {
+      if (!fault.fits(load)) {
+        throw new IllegalArgumentException(
+            "the fault %s needs --load %s"
+                .formatted(fault.label(), load == LoadKind.ALL ? "smtp" : "all"));
+      }
+    }
     if (!plan.map(FaultPlan::faults).orElse(Set.of()).stream().allMatch(faults::contains)) {
       throw new IllegalArgumentException(
           "the plan contains faults that are not in the list of faults");
@@ -58,13 +68,20 @@ public record TortureOptions(
 
   /** Returns options for a plan that is derived from the seed. */
   public static TortureOptions ofSeed(
-      long seed, int nodes, int shards, int seconds, Set<FaultKind> faults, int rate) {
+      long seed,
+      int nodes,
+      int shards,
+      int seconds,
+      Set<FaultKind> faults,
+      LoadKind load,
+      int rate) {
     return new TortureOptions(
         seed,
         nodes,
         shards,
         seconds,
         faults,
+        load,
         rate,
         Optional.empty(),
         Optional.empty(),
@@ -73,13 +90,14 @@ public record TortureOptions(
   }
 
   /** Returns options for the given plan, with three nodes, one shard and short timeouts. */
-  public static TortureOptions ofPlan(long seed, FaultPlan plan) {
+  public static TortureOptions ofPlan(long seed, FaultPlan plan, LoadKind load) {
     return new TortureOptions(
         seed,
         3,
         1,
         PLAN_SECONDS_MAX,
         plan.faults(),
+        load,
         BugScenario.RATE,
         Optional.empty(),
         Optional.of(plan),
@@ -90,7 +108,7 @@ public record TortureOptions(
   /** Returns a copy that adds the bug to every node. */
   public TortureOptions withSeededBug(SeededBug bug) {
     return new TortureOptions(
-        seed, nodes, shards, seconds, faults, rate, Optional.of(bug), plan, timeouts, other);
+        seed, nodes, shards, seconds, faults, load, rate, Optional.of(bug), plan, timeouts, other);
   }
 
   /** Returns a copy whose nodes start with the build in this directory. */
@@ -101,6 +119,7 @@ public record TortureOptions(
         shards,
         seconds,
         faults,
+        load,
         rate,
         seededBug,
         plan,
@@ -113,6 +132,11 @@ public record TortureOptions(
     return faults.stream().anyMatch(FaultKind::changesMembers)
         ? PlannedMembers.additionalNodes(nodes)
         : 0;
+  }
+
+  /** Returns the highest number of shards that the run can reach. */
+  int shardsMax() {
+    return faults.contains(FaultKind.ADD_SHARD) ? Math.max(shards, FaultKind.SHARDS_MAX) : shards;
   }
 
   /** Returns the given plan, or else the plan that is derived from the seed. */

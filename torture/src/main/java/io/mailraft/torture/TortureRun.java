@@ -9,6 +9,7 @@ import io.mailraft.torture.check.DeliveryCountReport;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ElectionCheck;
 import io.mailraft.torture.check.ExitCodes;
+import io.mailraft.torture.check.FalseAlarmCheck;
 import io.mailraft.torture.check.LeadershipMonitor;
 import io.mailraft.torture.check.LeakCheck;
 import io.mailraft.torture.check.LogCheck;
@@ -18,6 +19,7 @@ import io.mailraft.torture.check.RunResult;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
+import io.mailraft.torture.plan.LoadKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +51,6 @@ final class TortureRun {
   private static final Duration CLIENTS_MAX_AFTER_FINDING = Duration.ofSeconds(15);
 
   private static final int DELIVERIES_BEFORE_FAULTS = 100;
-  private static final int SESSIONS_PER_NODE = 3;
   private static final long PROBE_SEED_OFFSET = 0x5EED_0000_0000L;
 
   private final TortureOptions options;
@@ -62,6 +63,8 @@ final class TortureRun {
   private final FaultRunner faultRunner;
   private final RoundRecovery recovery;
   private final LeakCheck leakCheck;
+  private final FalseAlarmCheck falseAlarms;
+  private final Optional<ApplicationRun> applicationRun;
   private final List<CheckFailure> findings = new ArrayList<>();
   private final long startNanos = System.nanoTime();
   private int completedRounds;
@@ -74,26 +77,35 @@ final class TortureRun {
     this.disruptions = testBed.disruptions();
     this.ledger = testBed.ledger();
     this.cluster = testBed.cluster();
-    this.leadership = new LeadershipMonitor(cluster, disruptions);
+    this.falseAlarms = new FalseAlarmCheck(testBed.violations());
+    this.leadership = new LeadershipMonitor(cluster, disruptions, falseAlarms::onStatus);
     Timeouts timeouts = options.timeouts();
     MembershipChanges changes =
         new MembershipChanges(cluster, ledger, testBed.builds(), timeouts.recovery(), this::log);
+    this.applicationRun =
+        testBed
+            .servers()
+            .map(
+                servers -> ApplicationRun.create(testBed, servers, changes, leadership, this::log));
+    Map<FaultKind, FaultInjector> injectors = testBed.injectors(changes, this::log);
+    applicationRun.ifPresent(run -> injectors.putAll(run.injectors()));
     this.faultRunner =
         new FaultRunner(
             cluster,
-            testBed.injectors(changes, this::log),
+            injectors,
             disruptions,
             leadership,
+            applicationRun.map(ApplicationRun::observer),
             timeouts,
             this::log);
     this.leakCheck =
-        new LeakCheck(options.nodes() + options.additionalNodes(), options.shards() + 1);
+        new LeakCheck(options.nodes() + options.additionalNodes(), options.shardsMax() + 1);
     this.recovery =
         new RoundRecovery(
             cluster,
             ledger,
             new MessageGenerator(options.seed() + PROBE_SEED_OFFSET),
-            new NodeRepair(cluster, options.shards() + 1, timeouts.recovery(), this::log),
+            new NodeRepair(cluster, timeouts.recovery(), this::log),
             changes,
             timeouts.recovery());
   }
@@ -136,32 +148,32 @@ final class TortureRun {
 
   private DeliveryCountReport execute() throws Exception {
     log(
-        "run started: seed=%d nodes=%d shards=%d"
-            .formatted(options.seed(), options.nodes(), options.shards()));
+        "run started: seed=%d nodes=%d shards=%d load=%s"
+            .formatted(options.seed(), options.nodes(), options.shards(), options.load()));
     cluster.startAll(START_MAX);
     leadership.start();
     try {
+      if (applicationRun.isPresent()) {
+        applicationRun.get().application().start(START_MAX);
+        awaitHealthy();
+      }
       runUnderLoad();
       return drainAndCheck();
     } finally {
+      applicationRun.ifPresent(ApplicationRun::close);
       leadership.stop();
     }
   }
 
   private void runUnderLoad() throws Exception {
     long loadStartNanos = System.nanoTime();
-    int sessions = options.nodes() * SESSIONS_PER_NODE;
-    try (LoadClients clients =
-        LoadClients.start(
-            new MessageGenerator(options.seed()),
-            ledger,
-            cluster.smtp(),
-            sessions,
-            options.rate())) {
-      if (options.seededBug().isPresent()) {
+    try (LoadClients clients = testBed.clients()) {
+      clients.start();
+      if (options.seededBug().isPresent() && options.load() == LoadKind.SMTP) {
         awaitDeliveriesByEachNode();
       }
       runRounds();
+      applicationRun.ifPresent(run -> run.application().setPaused(true));
       Duration timeout = findings.isEmpty() ? CLIENTS_MAX : CLIENTS_MAX_AFTER_FINDING;
       int unfinished = clients.finish(timeout);
       if (unfinished > 0 || clients.permanentlyRejected() > 0) {
@@ -244,6 +256,9 @@ final class TortureRun {
   }
 
   private void runRound(FaultPlan.Round round, ExecutorService executor) throws Exception {
+    if (!round.faultInjections().isEmpty()) {
+      falseAlarms.onFault();
+    }
     List<FaultRunner.FaultResult> results = new ArrayList<>();
     List<Future<FaultRunner.FaultResult>> futures = new ArrayList<>();
     for (FaultInjection faultInjection : round.faultInjections()) {
@@ -273,6 +288,10 @@ final class TortureRun {
       findings.addAll(recovery.recover(mayHaveExited, dataLosses));
     }
     results.forEach(result -> disruptions.end(result.disruption()));
+    if (applicationRun.isPresent() && findings.isEmpty()) {
+      findings.addAll(applicationRun.get().maintenance().complete());
+      awaitHealthy();
+    }
     for (NodeProcess node : cluster.nodes()) {
       if (node.isAlive()) {
         leakCheck.measure(node);
@@ -282,6 +301,20 @@ final class TortureRun {
         "cluster recovered in %.1f s: acceptedMessages=%d openDeliveries=%d"
             .formatted(
                 (System.nanoTime() - healedNanos) / 1e9, ledger.acceptedMessages(), ledger.open()));
+  }
+
+  /**
+   * Waits until no node is sick, so that the next sickness affects only a minority. From then on, a
+   * report of a sick node is a false alarm.
+   */
+  private void awaitHealthy() throws InterruptedException {
+    if (findings.isEmpty()) {
+      findings.addAll(
+          applicationRun.orElseThrow().observer().awaitHealthy(options.timeouts().recovery()));
+    }
+    if (findings.isEmpty()) {
+      falseAlarms.onRecovered(System.nanoTime());
+    }
   }
 
   /** Waits for a fixed time, for example the duration of a fault. */
@@ -299,12 +332,21 @@ final class TortureRun {
     if (completed && !ledger.awaitNotified(timeouts.settled())) {
       log("failed deliveries without a notification: " + ledger.unreported());
     }
+    if (applicationRun.isPresent()) {
+      boolean failed = !completed || !testBed.violations().findings().isEmpty();
+      log(
+          "application finished: messages="
+              + applicationRun
+                  .get()
+                  .application()
+                  .finish(failed ? timeouts.settled() : timeouts.ended()));
+    }
+    int shards = applicationRun.map(run -> run.maintenance().shards()).orElse(options.shards());
     findings.addAll(
         ReplicaCheck.openDeliveries(
             cluster, completed ? timeouts.settled() : Duration.ofSeconds(1)));
     findings.addAll(
-        ReplicaCheck.findings(
-            cluster, cluster.nodes().size() * (options.shards() + 1), timeouts.settled()));
+        ReplicaCheck.findings(cluster, cluster.nodes().size() * (shards + 1), timeouts.settled()));
     leadership.stop();
     for (NodeProcess node : cluster.nodes()) {
       if (node.isAlive()) {
@@ -319,6 +361,7 @@ final class TortureRun {
         .filter(finding -> !findings.contains(finding))
         .forEach(findings::add);
     findings.addAll(leakCheck.findings());
+    findings.addAll(testBed.violations().findings());
     testBed.missingBug().ifPresent(findings::add);
     if (ledger.outcomesAfterRemoval() > 0) {
       findings.add(
@@ -326,7 +369,7 @@ final class TortureRun {
               Check.MEMBERS, ledger.outcomesAfterRemoval() + " deliveries by removed nodes"));
     }
     DeliveryCountReport deliveryCountReport = ledger.deliveryCountReport();
-    log("late attempts explained by frozen nodes: " + disruptions.lateAttempts());
+    log("late attempts explained by faults: " + disruptions.lateAttempts());
     findings.addAll(deliveryCountReport.findings());
     return deliveryCountReport;
   }

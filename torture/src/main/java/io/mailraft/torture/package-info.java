@@ -8,6 +8,9 @@
  * two faults, recovery. The sink fails as well: it rejects, hangs, and disconnects before or after
  * it has accepted a message. At the end, every {@link io.mailraft.torture.check.Check} must pass.
  *
+ * <p>With root, the load also has the application of {@code io.mailraft.torture.application}, and
+ * the plan has sicknesses and maintenance. See docs/internals/torture.md.
+ *
  * <p>{@code --plant NAME} seeds a bug into every node, see {@code io.mailraft.torture.seededbugs}.
  * The run must then end with a finding. {@code SeededBugsTest} does this for all bugs. It takes
  * minutes and is excluded by default.
@@ -38,7 +41,8 @@
  *
  * <h2>Failure</h2>
  *
- * The first finding ends the rounds. Logs, settings and Raft logs of the nodes are kept, and the
+ * The first finding of a recovery ends the rounds. Findings of the application and of I14 do not,
+ * because the cluster can continue. Logs, settings and Raft logs of the nodes are kept, and the
  * result names their directory. If a fault cannot be caused or removed, the run ends with an
  * exception. Each wait has a timeout.
  *

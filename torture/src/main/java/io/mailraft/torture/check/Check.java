@@ -43,6 +43,34 @@ public enum Check {
   LOG,
   /** Open files, threads and memory of a node stay below their limits. */
   LEAKS,
+  /** I14: while a minority is sick, the other nodes accept mail again within 15 s. */
+  ACCEPTING,
+  /** I14: while a minority is sick, accepted mail leaves within 30 s, or 90 s. */
+  LEAVING,
+  /** I14: a sick node that accepts no mail fails {@code /readyz}. */
+  READINESS,
+  /** I14: the status of the other nodes names a sick node and the cause. */
+  NAMED,
+  /** No node without a fault is reported as sick, and the report ends after the fault. */
+  HEALTHY,
+  /** All requests with the same idempotency key create one message. */
+  IDEMPOTENT,
+  /** No attempt starts before {@code sendAt}. */
+  SCHEDULED,
+  /** No attempt starts after {@code deliverBy}. */
+  DEADLINE,
+  /** I10: held, cancelled and bounced mail does not leave. */
+  OPERATIONS,
+  /** I5: a node sends no final dot after another node has taken over the delivery. */
+  FENCED,
+  /** I7: a throttled receiver sees at most rate x W + burst sends in any window of W seconds. */
+  THROTTLED,
+  /** The addresses of a pool carry all mail of its zone and no other mail, each with its name. */
+  SOURCES,
+  /** A webhook gets each acceptance and one true final event, and no id has two meanings. */
+  WEBHOOKS,
+  /** New shards, new cluster documents, restores and recoveries take effect. */
+  MAINTENANCE,
   /** The requested seeded bug is active on at least one node. */
   SEEDED;
 

@@ -38,6 +38,12 @@ public final class DisruptionLog {
    */
   private static final int LATE_ATTEMPTS_MAX = 4;
 
+  /** Longest pause between two retransmissions of TCP. */
+  private static final Duration RETRANSMISSION_MAX = Duration.ofMinutes(2);
+
+  /** Number of connections of the zone. Each can have one final dot that was dropped. */
+  private static final int RETRANSMITTED_ATTEMPTS_MAX = 50;
+
   /** One disruption, from its start to the recovery. */
   public static final class Disruption {
     private final Set<String> nodes;
@@ -68,21 +74,24 @@ public final class DisruptionLog {
 
   private static final long ONGOING = Long.MAX_VALUE;
 
-  private static final class Freeze {
+  /** Time in which a few attempts can arrive that a node has made before its lease expired. */
+  private static final class LateWindow {
     private final String node;
-    private final long frozenNanos;
-    private final long thawedNanos;
+    private final long fromNanos;
+    private final long untilNanos;
+    private final int attemptsMax;
     private int attempts;
 
-    private Freeze(String node, long frozenNanos, long thawedNanos) {
+    private LateWindow(String node, long fromNanos, long untilNanos, int attemptsMax) {
       this.node = node;
-      this.frozenNanos = frozenNanos;
-      this.thawedNanos = thawedNanos;
+      this.fromNanos = fromNanos;
+      this.untilNanos = untilNanos;
+      this.attemptsMax = attemptsMax;
     }
   }
 
   private final List<Disruption> disruptions = new ArrayList<>();
-  private final List<Freeze> freezes = new ArrayList<>();
+  private final List<LateWindow> lateWindows = new ArrayList<>();
 
   /**
    * Records the start of a disruption.
@@ -116,7 +125,18 @@ public final class DisruptionLog {
 
   /** Records that a node was frozen. */
   public synchronized void addFreeze(String node, long frozenNanos, long thawedNanos) {
-    freezes.add(new Freeze(node, frozenNanos, thawedNanos));
+    lateWindows.add(
+        new LateWindow(node, frozenNanos, thawedNanos + LATE_WRITES.toNanos(), LATE_ATTEMPTS_MAX));
+  }
+
+  /**
+   * Records that the packets of a node to the sink are no longer dropped. Its kernel then repeats
+   * them, also for connections that the node has closed.
+   */
+  public synchronized void addRetransmissions(String node, long nanos) {
+    lateWindows.add(
+        new LateWindow(
+            node, nanos, nanos + RETRANSMISSION_MAX.toNanos(), RETRANSMITTED_ATTEMPTS_MAX));
   }
 
   /** Returns whether an outcome of the node at this time may have been lost. */
@@ -158,20 +178,20 @@ public final class DisruptionLog {
 
   /** Returns the number of late attempts that were explained so far. */
   public synchronized int lateAttempts() {
-    return freezes.stream().mapToInt(freeze -> freeze.attempts).sum();
+    return lateWindows.stream().mapToInt(window -> window.attempts).sum();
   }
 
   /**
-   * Returns whether an attempt was late because its node was frozen after the last lease check.
-   * Counts these attempts, because only a few are possible per freeze.
+   * Returns whether an attempt was late because its node was frozen, or its packets were dropped,
+   * after the last lease check. Counts these attempts, because only a few are possible per fault.
    */
   synchronized boolean explainsLateAttempt(String node, long nanos) {
-    for (Freeze freeze : freezes) {
-      if (freeze.node.equals(node)
-          && nanos >= freeze.frozenNanos
-          && nanos <= freeze.thawedNanos + LATE_WRITES.toNanos()
-          && freeze.attempts < LATE_ATTEMPTS_MAX) {
-        freeze.attempts++;
+    for (LateWindow window : lateWindows) {
+      if (window.node.equals(node)
+          && nanos >= window.fromNanos
+          && nanos <= window.untilNanos
+          && window.attempts < window.attemptsMax) {
+        window.attempts++;
         return true;
       }
     }

@@ -1,5 +1,8 @@
 package io.mailraft.torture.check;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -7,9 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,15 +33,19 @@ public final class ElectionCheck {
           " (?<node>[a-z0-9]+)@(?<group>[^ :]+): change Leader from \\S+ to \\k<node>"
               + " at term (?<term>\\d+) for becomeLeader");
 
-  private record Term(String group, long number) implements Comparable<Term> {
-    @Override
-    public int compareTo(Term other) {
-      int groups = group.compareTo(other.group);
-      return groups != 0 ? groups : Long.compare(number, other.number);
-    }
-  }
+  /** Line that separates the logs of two clusters. The terms of each cluster begin at 1. */
+  static final String NEW_CLUSTER = "torture: the following lines belong to a new cluster";
+
+  private record Term(int cluster, String group, long number) {}
 
   private ElectionCheck() {}
+
+  /** Marks the end of a cluster in the logs of its stopped nodes, and of all possible members. */
+  public static void markNewCluster(List<NodeProcess> nodes) throws IOException {
+    for (NodeProcess node : nodes) {
+      Files.writeString(node.errorLog(), "\n" + NEW_CLUSTER + "\n", CREATE, APPEND);
+    }
+  }
 
   /** Returns a finding for each term with two leaders. */
   public static List<CheckFailure> findings(List<NodeProcess> nodes) throws IOException {
@@ -52,14 +59,17 @@ public final class ElectionCheck {
   }
 
   static List<CheckFailure> check(List<Path> logs) throws IOException {
-    Map<Term, String> leaders = new TreeMap<>();
+    Map<Term, String> leaders = new HashMap<>();
     List<CheckFailure> findings = new ArrayList<>();
     for (Path log : logs) {
       try (BufferedReader reader = Files.newBufferedReader(log, StandardCharsets.ISO_8859_1)) {
+        int cluster = 0;
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
           Matcher matcher = BECAME_LEADER.matcher(line);
           if (matcher.find()) {
-            addLeader(matcher, leaders, findings);
+            addLeader(cluster, matcher, leaders, findings);
+          } else if (line.equals(NEW_CLUSTER)) {
+            cluster++;
           }
         }
       }
@@ -68,8 +78,8 @@ public final class ElectionCheck {
   }
 
   private static void addLeader(
-      Matcher matcher, Map<Term, String> leaders, List<CheckFailure> findings) {
-    Term term = new Term(matcher.group("group"), Long.parseLong(matcher.group("term")));
+      int cluster, Matcher matcher, Map<Term, String> leaders, List<CheckFailure> findings) {
+    Term term = new Term(cluster, matcher.group("group"), Long.parseLong(matcher.group("term")));
     String previous = leaders.putIfAbsent(term, matcher.group("node"));
     if (previous != null && !previous.equals(matcher.group("node"))) {
       findings.add(

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Monitor of terms and lease epochs. On an overloaded machine, a leader can change or a lease can
@@ -29,19 +30,30 @@ public final class LeadershipMonitor {
 
   private final LocalCluster cluster;
   private final DisruptionLog disruptions;
+  private final ObjLongConsumer<StatusResponse> listener;
   private final Map<String, Long> highest = new HashMap<>();
   private final CountDownLatch stop = new CountDownLatch(1);
   private final Thread thread = Thread.ofVirtual().name("leadership-monitor").unstarted(this::run);
   private long lastNanos = System.nanoTime();
   private int changes;
 
-  public LeadershipMonitor(LocalCluster cluster, DisruptionLog disruptions) {
+  /**
+   * @param listener receives each status, with the time before its request
+   */
+  public LeadershipMonitor(
+      LocalCluster cluster, DisruptionLog disruptions, ObjLongConsumer<StatusResponse> listener) {
+    this.listener = listener;
     this.cluster = cluster;
     this.disruptions = disruptions;
   }
 
   public void start() {
     thread.start();
+  }
+
+  /** Forgets all terms and epochs, because those of a new cluster begin again. */
+  public synchronized void onNewCluster() {
+    highest.clear();
   }
 
   /** Returns the number of new terms and lease epochs so far. */
@@ -70,7 +82,10 @@ public final class LeadershipMonitor {
   private void run() {
     try {
       while (!stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-        recordChanges(queryNodes());
+        long requestedNanos = System.nanoTime();
+        List<StatusResponse> statuses = queryNodes();
+        recordChanges(statuses);
+        statuses.forEach(status -> listener.accept(status, requestedNanos));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * <p>If a delivery has more than one outcome, each additional outcome needs a cause. A cause is a
  * submission in doubt, an outcome whose reply the sink did not send, or an outcome during a
  * disruption of its node or of the path to the shard. For the last outcome, an attempt that a
- * frozen node had already started is also a cause.
+ * freeze or dropped packets have delayed is also a cause.
  */
 public final class OutcomeLedger {
   public static final int MESSAGES_MAX = 2_000_000;

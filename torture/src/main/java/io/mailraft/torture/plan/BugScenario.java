@@ -5,14 +5,16 @@ import io.mailraft.torture.seededbugs.SeededBug;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Plan of faults that exposes a seeded bug, and the check that must find the bug.
  *
  * @param plan faults for three nodes and one shard
  * @param check check that must fail
+ * @param load load that the check needs
  */
-public record BugScenario(FaultPlan plan, Check check) {
+public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
   /** Messages per second. The rate is high enough that deliveries are always in progress. */
   public static final int RATE = 60;
 
@@ -54,9 +56,16 @@ public record BugScenario(FaultPlan plan, Check check) {
    */
   private static final int PARTITION_MILLIS = 11_000;
 
+  /** Time in which the application submits several messages of each kind. */
+  private static final int APPLICATION_MILLIS = 25_000;
+
   private static final int DELAY_MILLIS = 1_000;
   private static final int SECOND_DELAY_MILLIS = 5_000;
   private static final int FREEZE_MILLIS = 3_500;
+
+  private BugScenario(FaultPlan plan, Check check) {
+    this(plan, check, LoadKind.SMTP);
+  }
 
   /** Returns the scenario of a seeded bug. */
   public static BugScenario of(SeededBug bug) {
@@ -139,7 +148,43 @@ public record BugScenario(FaultPlan plan, Check check) {
       case CLOCK_IN_APPLY -> new BugScenario(busySink(1), Check.EQUAL);
       case LEAK_FILES -> new BugScenario(busySink(3), Check.LEAKS);
       case END_BY_ITSELF -> new BugScenario(busySink(6), Check.EXITED);
+      case IGNORE_KEY -> withoutFault(Check.IDEMPOTENT);
+      case IGNORE_SEND_AT -> withoutFault(Check.SCHEDULED);
+      case IGNORE_DELIVER_BY -> withoutFault(Check.DEADLINE);
+      case RETRY_RELEASES -> withoutFault(Check.OPERATIONS);
+      case DOUBLE_RATE -> withoutFault(Check.THROTTLED);
+      case SHARE_POOL -> withoutFault(Check.SOURCES);
+      case SKIP_EVENTS -> withoutFault(Check.WEBHOOKS);
+      case NO_NOTIFICATION -> withoutFault(Check.NOTIFIED);
+      case FALSE_ALARM -> withoutFault(Check.HEALTHY);
+      // Each node is disconnected in turn, because any of them can have the open transactions.
+      case LONG_LEASE ->
+          new BugScenario(
+              new FaultPlan(
+                  IntStream.rangeClosed(1, 3)
+                      .mapToObj(
+                          node -> FaultInjection.ofNodes(FaultKind.CUT, DISCONNECT_MILLIS, node))
+                      .map(cut -> new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of(cut)))
+                      .toList()),
+              Check.FENCED,
+              LoadKind.ALL);
+      case KEEP_LEADERSHIP -> sickLeader(FaultKind.DISK_NEARLY_FULL, Check.ACCEPTING);
+      case NO_HANDOVER -> sickLeader(FaultKind.SMTP_REJECTED, Check.LEAVING);
+      case ALWAYS_READY -> sickLeader(FaultKind.DISK_NEARLY_FULL, Check.READINESS);
+      case HIDE_FAULTS -> sickLeader(FaultKind.DISK_NEARLY_FULL, Check.NAMED);
     };
+  }
+
+  /** Returns a scenario for bugs that need only the mail of the application. */
+  private static BugScenario withoutFault(Check check) {
+    return new BugScenario(
+        repeated(1, new FaultPlan.Round(APPLICATION_MILLIS, List.of())), check, LoadKind.ALL);
+  }
+
+  private static BugScenario sickLeader(FaultKind fault, Check check) {
+    FaultInjection sickness = FaultInjection.ofLeader(fault, 0, fault.sicknessMillis());
+    return new BugScenario(
+        repeated(1, new FaultPlan.Round(PAUSE_MILLIS, List.of(sickness))), check, LoadKind.ALL);
   }
 
   /**

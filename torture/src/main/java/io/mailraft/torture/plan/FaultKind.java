@@ -1,6 +1,7 @@
 package io.mailraft.torture.plan;
 
 import io.mailraft.torture.check.LeadershipMonitor;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Locale;
@@ -74,7 +75,48 @@ public enum FaultKind {
    * The target nodes are restarted with the other build, one after the other: with the newer one,
    * or back to the older one. See {@code RollingUpgrade}.
    */
-  UPGRADE(false);
+  UPGRADE(false),
+  /** All writes to the disk of the node hang. */
+  DISK_HUNG(true),
+  /** Every fdatasync and fsync takes an additional 3 s. */
+  DISK_VERY_SLOW(true),
+  /** The disk of the node has less free space than {@code queue.minFreeBytes}. */
+  DISK_NEARLY_FULL(true),
+  /** Like {@link #READ_ONLY}, but for a minute. */
+  DISK_STAYS_READ_ONLY(true),
+  /** The connections of the node to all receivers are refused. */
+  SMTP_REJECTED(true),
+  /** The packets of the node to all receivers are dropped. */
+  SMTP_DROPPED(true),
+  /** The packets of the node to its name server are dropped. */
+  DNS_DROPPED(true),
+  /** The link between the node and one other node is cut in both directions. */
+  LINK_CUT(true),
+  /** Packets from the node to one other node are dropped. */
+  LINK_ONE_WAY(true),
+  /** Like {@link #CLOCK}, but for a minute, and on a minority. */
+  WRONG_CLOCK(true),
+  /**
+   * The node is restarted with a longer {@code cluster.leaseTerm} than the others. After half of
+   * the time, it is also disconnected from them.
+   */
+  LEASE_TERM(true),
+  /** Each round trip between two nodes takes 40 ms. No node is sick. */
+  FAR_APART(true),
+  /** The cluster gets another shard, up to {@link #SHARDS_MAX}. */
+  ADD_SHARD(true),
+  /** The cluster document gets other names for the addresses of its pool. */
+  CHANGE_DOCUMENT(true),
+  /** All nodes lose their data. A backup with queued mail is restored in a new cluster. */
+  RESTORE(true),
+  /** All nodes except one lose their data. This node is recovered, and the others join it. */
+  RECOVER(true);
+
+  /** Number of shards above which {@link #ADD_SHARD} adds none. */
+  public static final int SHARDS_MAX = 4;
+
+  private static final Duration LEAVE_MAX = Duration.ofSeconds(30);
+  private static final Duration LEAVE_MAX_IF_DROPPED = Duration.ofSeconds(90);
 
   private final boolean needsRoot;
 
@@ -92,7 +134,61 @@ public enum FaultKind {
    * delayed, but not lost.
    */
   boolean affectsNodes() {
-    return this != SINK_BUSY && this != SINK_SLOW;
+    return this != SINK_BUSY && this != SINK_SLOW && this != FAR_APART && !isMaintenance();
+  }
+
+  /** Returns whether the fault lasts long, affects a minority, and I14 is checked meanwhile. */
+  public boolean isSickness() {
+    return EnumSet.range(DISK_HUNG, FAR_APART).contains(this);
+  }
+
+  /** Returns whether the fault is work of an operator on the whole cluster. */
+  public boolean isMaintenance() {
+    return EnumSet.range(ADD_SHARD, RECOVER).contains(this);
+  }
+
+  /** Returns whether the fault is the only one of its round. */
+  boolean isAlone() {
+    return isSickness() || this == RESTORE || this == RECOVER;
+  }
+
+  /** Returns whether the fault concerns the link between its target and one other node. */
+  public boolean cutsLink() {
+    return this == LINK_CUT || this == LINK_ONE_WAY;
+  }
+
+  /** Returns the time within which mail leaves during this sickness (I14). */
+  public Duration leaveMax() {
+    return this == SMTP_DROPPED || this == DNS_DROPPED ? LEAVE_MAX_IF_DROPPED : LEAVE_MAX;
+  }
+
+  /** Returns how the cause begins with which the status must report this sickness. */
+  public String reportedCause() {
+    return switch (this) {
+      case DISK_HUNG -> "disk-hung";
+      case DISK_NEARLY_FULL -> "disk-full";
+      case DISK_VERY_SLOW, DISK_STAYS_READ_ONLY -> "disk-";
+      case SMTP_REJECTED, SMTP_DROPPED -> "no-connections";
+      case DNS_DROPPED -> "no-dns";
+      case LINK_CUT, LINK_ONE_WAY -> "link-cut";
+      case WRONG_CLOCK -> "wrong-clock";
+      case LEASE_TERM -> "cluster.leaseTerm";
+      default -> "";
+    };
+  }
+
+  /** Returns the duration of this sickness. Mail that waits for its end exceeds the limit. */
+  int sicknessMillis() {
+    return Math.toIntExact(Math.max(60_000, leaveMax().plusSeconds(15).toMillis()));
+  }
+
+  /**
+   * Returns whether the checks of a load allow the fault. {@link #CLOCK} can change the clocks of a
+   * majority, and thus the time of the cluster, on which {@code sendAt} and idempotency keys
+   * depend.
+   */
+  public boolean fits(LoadKind load) {
+    return load == LoadKind.ALL ? this != CLOCK : !isSickness() && !isMaintenance();
   }
 
   /**
@@ -100,29 +196,7 @@ public enum FaultKind {
    * report outcomes.
    */
   public boolean endsProcesses() {
-    return switch (this) {
-      case KILL, STOP, WIPE, POWER_CUT, UPGRADE -> true;
-      case FREEZE,
-          SINK_BUSY,
-          SINK_SLOW,
-          CORRUPT,
-          DISK_FULL,
-          READ_ONLY,
-          DISK_ERROR,
-          DISK_SLOW,
-          CUT,
-          ISOLATE,
-          ONE_WAY,
-          PART,
-          LOSS,
-          DELAY,
-          CLOCK,
-          JOIN,
-          REMOVE,
-          REINSTALL,
-          DRAIN ->
-          false;
-    };
+    return EnumSet.of(KILL, STOP, WIPE, POWER_CUT, UPGRADE).contains(this);
   }
 
   /** Returns whether the fault is a change by an operator: a join, a removal or a drain. */
@@ -138,9 +212,7 @@ public enum FaultKind {
    */
   public boolean canCauseDuplicates() {
     return affectsNodes()
-        && this != DISK_SLOW
-        && this != DELAY
-        && this != CLOCK
+        && !EnumSet.of(DISK_SLOW, DELAY, CLOCK, WRONG_CLOCK, DNS_DROPPED).contains(this)
         && !changesMembers();
   }
 
@@ -158,12 +230,15 @@ public enum FaultKind {
   }
 
   /**
-   * Parses a comma-separated list of faults.
+   * Parses a comma-separated list of faults, or {@code none}.
    *
    * @throws IllegalArgumentException if a name is unknown
    */
   public static Set<FaultKind> parse(String labels) {
     EnumSet<FaultKind> found = EnumSet.noneOf(FaultKind.class);
+    if (labels.equals("none")) {
+      return found;
+    }
     for (String label : labels.split(",", -1)) {
       found.add(
           Arrays.stream(values())

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
  * as the cluster needs.
  *
  * <p>Two faults of a round never affect the same node. A majority of the nodes never loses its data
- * in the same round.
+ * in the same round, except in a restore or a recovery. A sickness affects a minority, and is the
+ * only fault of its round.
  *
  * @param rounds rounds in order; the plan has more rounds than a run can complete
  */
@@ -79,11 +80,11 @@ public record FaultPlan(List<Round> rounds) {
    * @param nodes number of members at first, 3 or more
    * @param shards number of shards, 1 or more
    * @param seconds duration of the fault injection
-   * @param faults faults that the plan may contain; at least one
+   * @param faults faults that the plan may contain; without any, all rounds are pauses
    */
   public static FaultPlan of(long seed, int nodes, int shards, int seconds, Set<FaultKind> faults) {
-    if (nodes < 3 || shards < 1 || faults.isEmpty()) {
-      throw new IllegalArgumentException("a plan needs at least 3 nodes, 1 shard and 1 fault");
+    if (nodes < 3 || shards < 1) {
+      throw new IllegalArgumentException("a plan needs at least 3 nodes and 1 shard");
     }
     Random random = new Random(seed * 31 + nodes * 7L + shards);
     List<FaultKind> unused = new ArrayList<>();
@@ -111,11 +112,14 @@ public record FaultPlan(List<Round> rounds) {
       int shards,
       Collection<FaultKind> faults,
       List<FaultKind> unused) {
+    if (faults.isEmpty()) {
+      return new Round(pause, List.of());
+    }
     FaultKind fault = nextFault(random, faults, unused);
     List<FaultInjection> faultInjections = new ArrayList<>();
     faultInjections.add(faultInjection(random, members.possible(fault), members, shards));
     FaultInjection first = faultInjections.getFirst();
-    if (first.leader() < 0 && random.nextInt(3) == 0) {
+    if (first.leader() < 0 && !first.fault().isAlone() && random.nextInt(3) == 0) {
       FaultKind second = nextFault(random, faults, unused);
       secondFault(random, first, members.possible(second), members)
           .ifPresentOrElse(faultInjections::add, () -> unused.add(second));
@@ -134,7 +138,10 @@ public record FaultPlan(List<Round> rounds) {
 
   private static FaultInjection faultInjection(
       Random random, FaultKind fault, PlannedMembers members, int shards) {
-    int millis = random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX);
+    int millis =
+        fault.isSickness()
+            ? fault.sicknessMillis()
+            : random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX);
     int choice = random.nextInt(10);
     if (!fault.affectsNodes()) {
       return new FaultInjection(
@@ -144,12 +151,13 @@ public record FaultPlan(List<Round> rounds) {
       return FaultInjection.ofNodes(fault, millis, members.targetOf(fault));
     }
     Optional<FileDamage> fileDamage = fileDamage(random, fault);
-    if (choice < 4) {
+    // A sick leader harms more than a sick follower.
+    if (choice < (fault.isSickness() ? 6 : 4)) {
       return new FaultInjection(fault, List.of(), random.nextInt(shards), 0, 0, millis, fileDamage);
     }
     int targets =
-        fault.losesData() || fault == FaultKind.DRAIN
-            ? (choice < 7 ? 1 : members.minority())
+        fault.losesData() || fault == FaultKind.DRAIN || fault.isSickness()
+            ? (choice < 7 || fault.cutsLink() ? 1 : members.minority())
             : (choice < 7 ? 1 : choice < 9 ? members.size() / 2 + 1 : members.size());
     return new FaultInjection(
         fault,
@@ -174,6 +182,9 @@ public record FaultPlan(List<Round> rounds) {
   /** Returns a second fault for nodes that the first fault does not affect. */
   private static Optional<FaultInjection> secondFault(
       Random random, FaultInjection first, FaultKind fault, PlannedMembers members) {
+    if (fault.isAlone() || (fault.isMaintenance() && fault == first.fault())) {
+      return Optional.empty();
+    }
     int delay = random.nextInt(first.millis());
     int millis = random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX);
     if (!fault.affectsNodes()) {

@@ -8,6 +8,7 @@ import java.lang.classfile.instruction.ReturnInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -73,7 +74,59 @@ public enum SeededBug {
   /** A node exits after 150 attempts. */
   END_BY_ITSELF(
       "io.mailraft.node.adapter.QueueDeliveryAdapter",
-      Edit.atStart("open", code -> Code.callAgent(code, "exitAfterAttempts")));
+      Edit.atStart("open", code -> Code.callAgent(code, "exitAfterAttempts"))),
+  /** Requests are handled as if they had no idempotency key. */
+  IGNORE_KEY(
+      "io.mailraft.ingress.http.v1.IdempotencyKeyHeader", Edit.atStart("of", Code::returnEmpty)),
+  /** Scheduled mail is sent at once. */
+  IGNORE_SEND_AT(
+      "io.mailraft.ingress.submission.SubmissionOptions",
+      Edit.atStart("sendAtMillis", code -> code.lconst_0().lreturn())),
+  /** Mail is still attempted after its {@code deliverBy}. */
+  IGNORE_DELIVER_BY(
+      "io.mailraft.ingress.submission.SubmissionOptions",
+      Edit.atStart("deliverByMillis", code -> code.lconst_0().lreturn())),
+  /** The operation {@code retry} releases held mail. */
+  RETRY_RELEASES("io.mailraft.queue.model.Operation", Edit.atStart("of", Code::replaceRetry)),
+  /** A node believes that its lease lasts a minute longer than the control leader does. */
+  LONG_LEASE(
+      "io.mailraft.queue.claim.NodeLease",
+      Edit.before(
+          "deadline",
+          ReturnInstruction.class::isInstance,
+          code -> code.loadConstant(Duration.ofMinutes(1).toNanos()).ladd())),
+  /** Throttles allow twice their rate. */
+  DOUBLE_RATE(
+      "io.mailraft.config.value.Rate",
+      Edit.before(
+          "spacingNanos",
+          ReturnInstruction.class::isInstance,
+          code -> code.loadConstant(2.0).ddiv())),
+  /** Zones without a pool also use the addresses of pools. */
+  SHARE_POOL(
+      "io.mailraft.queue.control.Assignments",
+      Edit.atStart("excludedAddresses", Code::returnEmptySet)),
+  /** Webhooks miss some events. */
+  SKIP_EVENTS(
+      "io.mailraft.feedback.webhook.EventSelector", Edit.atStart("matches", Code::dropSome)),
+  /** No sender is notified. */
+  NO_NOTIFICATION(
+      "io.mailraft.queue.shard.NotificationTable",
+      Edit.atStart("isRequested", code -> code.iconst_0().ireturn())),
+  /** A sick node keeps the groups that it leads. */
+  KEEP_LEADERSHIP(
+      "io.mailraft.queue.replica.LeadershipPlacement",
+      Edit.atStart("review", CodeBuilder::return_)),
+  /** A node that cannot reach a receiver defers the mail instead of handing it over. */
+  NO_HANDOVER(
+      "io.mailraft.delivery.schedule.Handovers",
+      Edit.atStart("mayLeave", code -> code.iconst_0().ireturn())),
+  /** A node is ready although it accepts no mail. */
+  ALWAYS_READY("io.mailraft.queue.Queue", Edit.atStart("notReadyReason", Code::returnEmpty)),
+  /** A node never finds its faults. */
+  HIDE_FAULTS("io.mailraft.queue.health.NodeFaults", Edit.atStart("check", CodeBuilder::return_)),
+  /** One detector of each node reports a fault for a few seconds from time to time. */
+  FALSE_ALARM("io.mailraft.queue.health.NodeFaults", Edit.atStart("watch", Code::replaceDetector));
 
   /** A change to all methods with this name. */
   record Edit(String method, CodeTransform code) {
@@ -177,7 +230,7 @@ public enum SeededBug {
                   .invokevirtual(OUTCOME, "getKind", MethodTypeDesc.of(KIND))
                   .getstatic(KIND, "DELIVERED", KIND)
                   .if_acmpne(block.breakLabel())
-                  .invokestatic(AGENT, "dropsOutcome", RETURNS_BOOLEAN)
+                  .invokestatic(AGENT, "drops", RETURNS_BOOLEAN)
                   .ifeq(block.breakLabel())
                   .return_());
     }
@@ -213,6 +266,36 @@ public enum SeededBug {
               ClassDesc.of("java.lang.System"),
               "currentTimeMillis",
               MethodTypeDesc.of(ConstantDescs.CD_long));
+    }
+
+    static void returnEmpty(CodeBuilder code) {
+      ClassDesc optional = ClassDesc.of("java.util.Optional");
+      code.invokestatic(optional, "empty", MethodTypeDesc.of(optional)).areturn();
+    }
+
+    static void returnEmptySet(CodeBuilder code) {
+      code.invokestatic(ConstantDescs.CD_Set, "of", MethodTypeDesc.of(ConstantDescs.CD_Set), true)
+          .areturn();
+    }
+
+    /** Returns false from some calls. */
+    static void dropSome(CodeBuilder code) {
+      code.invokestatic(AGENT, "drops", RETURNS_BOOLEAN).ifThen(then -> then.iconst_0().ireturn());
+    }
+
+    static void replaceRetry(CodeBuilder code) {
+      replaceParameter(code, 0, ConstantDescs.CD_String, "releaseForRetry");
+    }
+
+    static void replaceDetector(CodeBuilder code) {
+      replaceParameter(code, 1, ClassDesc.of("java.util.function.Supplier"), "flappingDetector");
+    }
+
+    /** Passes a parameter through a method of the agent. */
+    private static void replaceParameter(
+        CodeBuilder code, int index, ClassDesc type, String method) {
+      int slot = code.parameterSlot(index);
+      code.aload(slot).invokestatic(AGENT, method, MethodTypeDesc.of(type, type)).astore(slot);
     }
 
     static void callAgent(CodeBuilder code, String method) {

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.security.ProtectionDomain;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
@@ -27,10 +30,12 @@ public final class SeededBugAgent {
   private static final int EXIT_SEEDED_BUG = 98;
   private static final int ATTEMPTS_MAX = 150;
   private static final int FILES_PER_ATTEMPT = 2;
-  private static final int DELIVERIES_PER_DROP = 30;
+  private static final int CALLS_PER_DROP = 30;
+  private static final int ALARM_PERIOD_SECONDS = 12;
+  private static final int ALARM_SECONDS = 3;
   private static final List<FileInputStream> LEAKED = new ArrayList<>();
   private static final AtomicInteger ATTEMPTS = new AtomicInteger();
-  private static final AtomicInteger DELIVERED = new AtomicInteger();
+  private static final AtomicInteger CALLS = new AtomicInteger();
 
   private SeededBugAgent() {}
 
@@ -106,11 +111,32 @@ public final class SeededBugAgent {
   }
 
   /**
-   * Counts a successful delivery, and returns whether its outcome is dropped. Called by the changed
-   * code of {@link SeededBug#DROP_OUTCOME}.
+   * Counts an outcome or an event, and returns whether it is dropped. Called by the changed code of
+   * {@link SeededBug#DROP_OUTCOME} and {@link SeededBug#SKIP_EVENTS}.
    */
-  public static boolean dropsOutcome() {
-    return DELIVERED.incrementAndGet() % DELIVERIES_PER_DROP == 0;
+  public static boolean drops() {
+    return CALLS.incrementAndGet() % CALLS_PER_DROP == 0;
+  }
+
+  /** Called by the changed code of {@link SeededBug#RETRY_RELEASES}. */
+  public static String releaseForRetry(String operation) {
+    return operation.equals("retry") ? "release" : operation;
+  }
+
+  /**
+   * Replaces the first detector of a node. Called by the changed code of {@link
+   * SeededBug#FALSE_ALARM}.
+   */
+  public static Supplier<Optional<String>> flappingDetector(Supplier<Optional<String>> detector) {
+    if (CALLS.incrementAndGet() > 1) {
+      return detector;
+    }
+    // All nodes of a machine have the same monotonic clock, so they are healthy at the same time.
+    return () ->
+        Math.floorMod(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime()), ALARM_PERIOD_SECONDS)
+                < ALARM_SECONDS
+            ? Optional.of("seeded bug")
+            : Optional.empty();
   }
 
   private static final class Transformer implements ClassFileTransformer {

@@ -50,6 +50,14 @@ class DisruptionLogTest {
   }
 
   @Test
+  void dropped_packets_explain_late_attempts_of_their_node_for_a_limited_time() {
+    disruptions.addRetransmissions("n1", at(0));
+    assertThat(disruptions.explainsLateAttempt("n1", at(50))).isTrue();
+    assertThat(disruptions.explainsLateAttempt("n2", at(50))).isFalse();
+    assertThat(disruptions.explainsLateAttempt("n1", at(130))).isFalse();
+  }
+
+  @Test
   void delays_clock_jumps_and_planned_changes_explain_no_duplicates() {
     for (FaultKind fault : FaultKind.values()) {
       boolean harmless =
@@ -59,6 +67,13 @@ class DisruptionLogTest {
                   FaultKind.DISK_SLOW,
                   FaultKind.DELAY,
                   FaultKind.CLOCK,
+                  FaultKind.WRONG_CLOCK,
+                  FaultKind.DNS_DROPPED,
+                  FaultKind.FAR_APART,
+                  FaultKind.ADD_SHARD,
+                  FaultKind.CHANGE_DOCUMENT,
+                  FaultKind.RESTORE,
+                  FaultKind.RECOVER,
                   FaultKind.JOIN,
                   FaultKind.REMOVE,
                   FaultKind.REINSTALL,

@@ -30,6 +30,16 @@ class ElectionCheckTest {
   }
 
   @Test
+  void the_terms_of_a_new_cluster_begin_again() throws Exception {
+    String first = line("n1", "group-A", "n1", 1, "becomeLeader");
+    Path one = log("n1", first, ElectionCheck.NEW_CLUSTER);
+    Path two = log("n2", ElectionCheck.NEW_CLUSTER, line("n2", "group-A", "n2", 1, "becomeLeader"));
+    assertThat(ElectionCheck.check(List.of(one, two))).isEmpty();
+    assertThat(ElectionCheck.check(List.of(log("n1", ElectionCheck.NEW_CLUSTER, first), two)))
+        .hasSize(1);
+  }
+
+  @Test
   void other_terms_other_groups_and_remote_leaders_are_ignored() throws Exception {
     Path one =
         log(

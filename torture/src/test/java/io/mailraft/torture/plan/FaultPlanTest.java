@@ -69,7 +69,7 @@ class FaultPlanTest {
     for (int seed = 0; seed < SEEDS; seed++) {
       Set<Integer> members = new TreeSet<>(Set.of(1, 2, 3));
       Set<Integer> sizes = new HashSet<>();
-      for (FaultPlan.Round round : FaultPlan.of(seed, 3, 1, 600, ALL).rounds()) {
+      for (FaultPlan.Round round : FaultPlan.of(seed, 3, 1, 1800, ALL).rounds()) {
         for (FaultInjection faultInjection : round.faultInjections()) {
           if (faultInjection.fault() == FaultKind.JOIN) {
             assertThat(members).doesNotContainAnyElementsOf(faultInjection.targets());
@@ -108,6 +108,35 @@ class FaultPlanTest {
   }
 
   @Test
+  void a_sickness_is_alone_affects_a_minority_and_outlasts_the_limit_for_mail() {
+    int sicknesses = 0;
+    for (int seed = 0; seed < SEEDS; seed++) {
+      int first = seed % 2 == 0 ? 3 : 5;
+      PlannedMembers members = new PlannedMembers(first);
+      for (FaultPlan.Round round : FaultPlan.of(seed, first, 3, 60, ALL).rounds()) {
+        for (FaultInjection injection : round.faultInjections()) {
+          if (injection.fault().isSickness()) {
+            sicknesses++;
+            assertThat(round.faultInjections()).hasSize(1);
+            assertThat(injection.targets().size()).isLessThanOrEqualTo(members.minority());
+            assertThat((long) injection.millis())
+                .isGreaterThan(injection.fault().leaveMax().toMillis());
+          }
+        }
+        round.faultInjections().forEach(members::apply);
+      }
+    }
+    assertThat(sicknesses).isPositive();
+  }
+
+  @Test
+  void a_plan_without_faults_has_only_pauses() {
+    assertThat(FaultPlan.of(1, 3, 1, 60, FaultKind.parse("none")).rounds())
+        .isNotEmpty()
+        .allMatch(round -> round.faultInjections().isEmpty());
+  }
+
+  @Test
   void every_third_pause_is_longer_than_a_disruption_covers() {
     long coveredMillis = DisruptionLog.BEFORE.plus(DisruptionLog.AFTER).toMillis();
     for (int seed = 0; seed < SEEDS; seed++) {
@@ -135,7 +164,6 @@ class FaultPlanTest {
   void invalid_arguments_are_rejected() {
     assertThatThrownBy(() -> FaultPlan.of(1, 2, 1, 60, ALL))
         .hasMessageContaining("at least 3 nodes");
-    assertThatThrownBy(() -> FaultPlan.of(1, 3, 1, 60, Set.of())).hasMessageContaining("1 fault");
     assertThatThrownBy(() -> FaultKind.parse("kill,thaw"))
         .hasMessageContaining("unknown fault \"thaw\"")
         .hasMessageContaining("freeze");

@@ -1,0 +1,152 @@
+package io.mailraft.torture;
+
+import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.client.UnreachableException;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.LocalCluster;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.application.Application;
+import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.CheckFailure;
+import io.mailraft.torture.check.SickNodeCheck;
+import io.mailraft.torture.check.Violations;
+import io.mailraft.torture.plan.FaultInjection;
+import io.mailraft.torture.plan.FaultKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Observer of the cluster during a sickness: sends probes to all nodes, and reads their status. */
+final class SicknessObserver {
+  private static final long INTERVAL_MILLIS = 1_000;
+
+  private final LocalCluster cluster;
+  private final Application application;
+  private final Violations violations;
+  private final Consumer<String> log;
+
+  /**
+   * @param log receives the measured times and the findings
+   */
+  SicknessObserver(
+      LocalCluster cluster, Application application, Violations violations, Consumer<String> log) {
+    this.cluster = cluster;
+    this.application = application;
+    this.violations = violations;
+    this.log = log;
+  }
+
+  /** Checks I14 for the duration of a fault that has just been injected. */
+  void observe(FaultInjection injection, FaultInjector injector, List<NodeProcess> targets)
+      throws Exception {
+    FaultKind fault = injection.fault();
+    Set<String> suspects = targets.stream().map(NodeProcess::id).collect(Collectors.toSet());
+    List<NodeProcess> members = cluster.nodes();
+    SickNodeCheck check =
+        new SickNodeCheck(
+            fault.label(),
+            fault.reportedCause(),
+            members.stream().map(NodeProcess::id).toList(),
+            suspects,
+            fault.leaveMax(),
+            System.nanoTime());
+    application.setProbing(true);
+    // Each sample has its own thread, because a sick node can answer late or never.
+    ExecutorService samples = Executors.newVirtualThreadPerTaskExecutor();
+    try {
+      sample(members, suspects, check, samples, injection.millis() / 2);
+      injector.onHalfTime(targets);
+      sample(members, suspects, check, samples, injection.millis() / 2);
+      SickNodeCheck.Result result = check.result(System.nanoTime());
+      log.accept("measured during %s: %s".formatted(fault.label(), result.measurements()));
+      for (CheckFailure finding : result.findings()) {
+        log.accept("check failed: " + finding);
+        violations.add(finding.check(), finding.text());
+      }
+    } finally {
+      samples.shutdownNow();
+      application.setProbing(false);
+    }
+  }
+
+  private void sample(
+      List<NodeProcess> members,
+      Set<String> suspects,
+      SickNodeCheck check,
+      ExecutorService samples,
+      long millis)
+      throws InterruptedException {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    while (System.nanoTime() - end < 0) {
+      for (NodeProcess node : members) {
+        boolean suspect = suspects.contains(node.id());
+        if (suspect && !node.isAlive()) {
+          check.onExit(node.id(), System.nanoTime());
+        }
+        samples.execute(() -> sample(node, suspect, check));
+      }
+      TortureRun.sleep(INTERVAL_MILLIS);
+    }
+  }
+
+  private void sample(NodeProcess node, boolean suspect, SickNodeCheck check) {
+    try {
+      application.probe(
+          node, suspect && cluster.httpStatus(node, "/readyz") == 200, check::onProbe);
+      if (!suspect) {
+        status(node).ifPresent(status -> check.onStatus(status, System.nanoTime()));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private Optional<StatusResponse> status(NodeProcess node) {
+    try {
+      return Optional.of(cluster.status(node));
+    } catch (UnreachableException e) {
+      return Optional.empty(); // The callers ask again.
+    }
+  }
+
+  /** Waits until no member reports a sick node. Returns a finding after the timeout. */
+  List<CheckFailure> awaitHealthy(Duration timeout) throws InterruptedException {
+    List<String> reports = new ArrayList<>();
+    try {
+      Await.until(
+          timeout,
+          "no node is sick",
+          () -> {
+            reports.clear();
+            cluster.nodes().forEach(member -> reports.addAll(reports(member)));
+            return reports.isEmpty();
+          });
+      return List.of();
+    } catch (TimeoutException e) {
+      return List.of(new CheckFailure(Check.HEALTHY, e.getMessage() + ": " + reports));
+    }
+  }
+
+  private List<String> reports(NodeProcess member) {
+    Optional<StatusResponse> status = status(member);
+    if (status.isEmpty()) {
+      return List.of(member.id() + " does not answer");
+    }
+    List<String> reports = new ArrayList<>();
+    for (NodeStatus node : status.get().getNodesList()) {
+      if (node.getFaultsCount() > 0) {
+        reports.add(member.id() + " reports " + node.getName() + " with " + node.getFaultsList());
+      }
+    }
+    return reports;
+  }
+}

@@ -1,0 +1,409 @@
+package io.mailraft.torture.application;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ChangedDelivery;
+import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.admin.QueueAdminGrpc;
+import io.mailraft.api.admin.SecretsGrpc;
+import io.mailraft.api.admin.SetSecretRequest;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.MailKind;
+import io.mailraft.torture.check.MailRecord;
+import io.mailraft.torture.check.OutcomeLedger;
+import io.mailraft.torture.check.SickNodeCheck;
+import io.mailraft.torture.check.Violations;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Application that submits mail by HTTP with idempotency keys, and the operator who changes some of
+ * this mail. Thread-safe.
+ */
+public final class Application implements AutoCloseable {
+  /** Author of changes. */
+  public static final String AUTHOR = "torture";
+
+  private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+  /** With more, the repetitions would keep a slow cluster from recovering. */
+  private static final int MESSAGES_IN_PROGRESS_MAX = 30;
+
+  /** Time for which a message is held. It ends well after the {@code sendAt} of the message. */
+  private static final Duration HOLD = MailRecord.SEND_AFTER.plusSeconds(4);
+
+  /** Time after which the operator repeats an operation for a message that has not arrived. */
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+  /** Throttled messages come in batches, so that they wait for the throttle. */
+  private static final int THROTTLED_BATCH = 12;
+
+  private static final int TURNS_PER_BATCH = 40;
+  private static final List<MailKind> KINDS =
+      List.of(
+          MailKind.ORDINARY,
+          MailKind.POOLED,
+          MailKind.SCHEDULED,
+          MailKind.EXPIRING,
+          MailKind.LINGERING,
+          MailKind.POOLED,
+          MailKind.HELD,
+          MailKind.CANCELLED,
+          MailKind.BOUNCED);
+
+  @FunctionalInterface
+  private interface Task {
+    void run() throws InterruptedException;
+  }
+
+  private final ApplicationServers servers;
+  private final ClusterClient client;
+  private final OutcomeLedger ledger;
+  private final Violations violations;
+  private final String defaultZone;
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final Semaphore inProgress = new Semaphore(MESSAGES_IN_PROGRESS_MAX);
+
+  /** Number of beginnings and ends of additions of shards. It is odd during an addition. */
+  private final AtomicInteger shardChanges = new AtomicInteger();
+
+  private boolean paused;
+  private volatile boolean probing;
+
+  /**
+   * @param defaultZone settings of the zone for the SMTP clients
+   */
+  public Application(
+      ApplicationServers servers,
+      ClusterClient client,
+      OutcomeLedger ledger,
+      Violations violations,
+      String defaultZone) {
+    this.servers = servers;
+    this.client = client;
+    this.ledger = ledger;
+    this.violations = violations;
+    this.defaultZone = defaultZone;
+  }
+
+  /** Applies the first cluster document, and starts to submit mail. */
+  public void start(Duration timeout) throws InterruptedException, TimeoutException {
+    SetSecretRequest secret =
+        SetSecretRequest.newBuilder()
+            .setName(ApplicationServers.SECRET)
+            .setValue(
+                ByteString.copyFromUtf8(
+                    "whsec_" + Base64.getEncoder().encodeToString(new byte[32])))
+            .build();
+    try {
+      Await.until(
+          timeout,
+          "the cluster has the document of the application",
+          () ->
+              client.call(SecretsGrpc.getSetSecretMethod(), secret).isPresent()
+                  && applyDocument(0));
+    } catch (TimeoutException e) {
+      throw new TimeoutException(e.getMessage() + "; last error: " + client.lastError());
+    }
+    execute(this::submitInTurn);
+  }
+
+  /** Makes one attempt to apply a revision of the cluster document. */
+  public boolean applyDocument(int revision) {
+    ApplyDocumentRequest request =
+        ApplyDocumentRequest.newBuilder()
+            .setYaml(servers.document(defaultZone, revision))
+            .setAuthor(AUTHOR)
+            .build();
+    return client.call(DocumentsGrpc.getApplyDocumentMethod(), request).isPresent();
+  }
+
+  /** Returns whether the receivers have seen the effect of a revision of the cluster document. */
+  public boolean hasTakenEffect(int revision) {
+    return servers.receivers().hasSeenRevision(revision);
+  }
+
+  /** Records the beginning or the end of an addition of shards. */
+  public void onShardChange() {
+    shardChanges.incrementAndGet();
+  }
+
+  private void execute(Task task) {
+    threads.execute(
+        () -> {
+          try {
+            task.run();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private void submitInTurn() throws InterruptedException {
+    // All nodes apply a new document within a second. Until then, their zones are the old ones.
+    sleep(Duration.ofSeconds(3));
+    for (int turn = 0; ; turn++) {
+      MailKind kind = KINDS.get(turn % KINDS.size());
+      startMessage(() -> send(kind));
+      for (int i = 0; turn % TURNS_PER_BATCH == 0 && i < THROTTLED_BATCH; i++) {
+        startMessage(() -> send(MailKind.THROTTLED));
+      }
+      sleep(INTERVAL);
+    }
+  }
+
+  private synchronized void startMessage(Task task) {
+    if (!paused && inProgress.tryAcquire()) {
+      execute(
+          () -> {
+            try {
+              task.run();
+            } finally {
+              inProgress.release();
+            }
+          });
+    }
+  }
+
+  private void send(MailKind kind) throws InterruptedException {
+    Submission submission = new Submission(kind);
+    String id = submission.repeatUntilAccepted();
+    MailRecord record = submission.record;
+    switch (kind) {
+      case HELD -> holdAndRelease(record, id);
+      case CANCELLED -> stop(record, id, "cancel", "cancelled");
+      case BOUNCED -> stop(record, id, "bounce", "bounced");
+      default -> {}
+    }
+    // The repetition goes to the next node, like that of a client that has missed the response.
+    submission.repeatUntilAccepted();
+  }
+
+  /** Repeats an operation until the delivery has its state, or has ended in another way. */
+  private void stop(MailRecord record, String id, String operation, String state)
+      throws InterruptedException {
+    while (true) {
+      Optional<ChangedDelivery> changed = change(id, operation);
+      if (changed.filter(delivery -> delivery.getState().equals(state)).isPresent()) {
+        record.onStopped(state, System.nanoTime());
+        return;
+      }
+      if (changed.filter(delivery -> delivery.getResult().equals("ended")).isPresent()) {
+        return;
+      }
+      sleep(RETRY_PAUSE);
+    }
+  }
+
+  private void holdAndRelease(MailRecord record, String id) throws InterruptedException {
+    stop(record, id, "hold", "held");
+    var _ = change(id, "retry");
+    sleep(HOLD);
+    record.onRelease();
+    // A hold whose call has failed can take effect after the first release.
+    do {
+      var _ = change(id, "release");
+    } while (!record.awaitArrival(PATIENCE));
+  }
+
+  private Optional<ChangedDelivery> change(String id, String operation) {
+    ChangeMessageRequest request =
+        ChangeMessageRequest.newBuilder()
+            .setId(id)
+            .setOperation(operation)
+            .setText(operation.equals("bounce") ? "Bounced by the operator." : "")
+            .setAuthor(AUTHOR)
+            .setReason("torture test")
+            .build();
+    return client
+        .call(QueueAdminGrpc.getChangeMessageMethod(), request)
+        .map(response -> response.getDeliveries(0));
+  }
+
+  /** Begins or ends the time in which the operator does not help probes that were deferred. */
+  public void setProbing(boolean probing) {
+    this.probing = probing;
+  }
+
+  /**
+   * Submits a probe to one node in the background.
+   *
+   * @param ready whether the node is ready at present
+   */
+  public void probe(NodeProcess node, boolean ready, Consumer<SickNodeCheck.Probe> results) {
+    execute(
+        () -> {
+          Submission submission = new Submission(MailKind.PROBE);
+          MailRecord record = submission.record;
+          long sentNanos = System.nanoTime();
+          Optional<String> accepted = submission.attempt(node);
+          results.accept(
+              new SickNodeCheck.Probe(
+                  node.id(),
+                  sentNanos,
+                  System.nanoTime(),
+                  accepted.isPresent(),
+                  ready,
+                  record::arrivedNanos));
+          while (!record.awaitArrival(PATIENCE)) {
+            if (!probing && inProgress.tryAcquire()) {
+              try {
+                // The default retry would come after five minutes.
+                var _ = change(submission.repeatUntilAccepted(), "retry");
+              } finally {
+                inProgress.release();
+              }
+            }
+          }
+          // A probe that has arrived was stored, even if its response was lost.
+          ledger.accepted(submission.message);
+        });
+  }
+
+  /** Requests for one message. */
+  private final class Submission {
+    private final MailRecord record;
+    private final TestMessage message;
+    private final String json;
+    private final int shardChangesBefore = shardChanges.get();
+    private boolean accepted;
+    private boolean inDoubt;
+
+    Submission(MailKind kind) {
+      record = servers.records().create(kind);
+      String sender = record.id() + "@" + Receivers.SENDER_DOMAIN;
+      String recipient = servers.receivers().addRecipient(record);
+      String content =
+          "From: <%s>\r\nSubject: torture\r\n%s: %s\r\n\r\nThis is %s.\r\n"
+              .formatted(sender, TestMessage.ID_HEADER, record.id(), record.id());
+      message =
+          TestMessage.withContent(
+              record.id(), sender, List.of(recipient), content.getBytes(StandardCharsets.US_ASCII));
+      json =
+          """
+          {"envelope": {"from": "%s", "to": "%s"}, "raw": "%s", "tags": ["%s"]%s}
+          """
+              .formatted(
+                  sender,
+                  recipient,
+                  content.replace("\r\n", "\\r\\n"),
+                  ApplicationServers.TAG,
+                  schedule(kind));
+      if (kind.mustArrive()) {
+        ledger.register(message);
+      }
+    }
+
+    String repeatUntilAccepted() throws InterruptedException {
+      Optional<String> id = attempt(client.nextNode());
+      while (id.isEmpty()) {
+        sleep(RETRY_PAUSE);
+        id = attempt(client.nextNode());
+      }
+      return id.get();
+    }
+
+    Optional<String> attempt(NodeProcess node) throws InterruptedException {
+      Optional<String> id = client.submit(node, record.id(), json);
+      inDoubt |= id.isEmpty() && !accepted;
+      // The documented exception: while a shard is added, a repetition can overtake its request.
+      if (inDoubt && (shardChangesBefore % 2 == 1 || shardChangesBefore != shardChanges.get())) {
+        inDoubt = false;
+        record.allowCopies();
+        if (record.kind().mustArrive()) {
+          ledger.inDoubt(message);
+        }
+      }
+      if (id.isPresent()) {
+        accepted = true;
+        record.onAccepted(id.get(), System.nanoTime());
+        if (record.kind().mustArrive()) {
+          ledger.accepted(message);
+        }
+      }
+      return id;
+    }
+  }
+
+  private static String schedule(MailKind kind) {
+    return switch (kind) {
+      case ORDINARY -> ", \"deliverBy\": \"1h\"";
+      case EXPIRING -> ", \"deliverBy\": \"" + MailRecord.DELIVER_WITHIN.toSeconds() + "s\"";
+      case SCHEDULED, HELD, CANCELLED, BOUNCED ->
+          ", \"sendAt\": \"" + MailRecord.SEND_AFTER.toSeconds() + "s\"";
+      case POOLED, THROTTLED, LINGERING, PROBE -> "";
+    };
+  }
+
+  /** Stops or continues to submit new messages. */
+  public synchronized void setPaused(boolean paused) {
+    this.paused = paused;
+  }
+
+  /** Returns whether all messages have ended, and all their events and notifications have come. */
+  public boolean isSettled() {
+    return inProgress.availablePermits() == MESSAGES_IN_PROGRESS_MAX
+        && servers.records().all().stream().allMatch(MailRecord::isSettled);
+  }
+
+  /**
+   * Stops submitting, waits for the end of all messages, and checks them.
+   *
+   * @return number of messages of each kind
+   */
+  public Map<String, Long> finish(Duration timeout) throws InterruptedException {
+    setPaused(true);
+    try {
+      Await.until(timeout, "all mail of the application has ended", this::isSettled);
+    } catch (TimeoutException e) {
+      List<String> open =
+          servers.records().all().stream()
+              .filter(record -> !record.isSettled())
+              .map(MailRecord::id)
+              .toList();
+      violations.add(
+          Check.PROGRESS,
+          "%s; %d messages, like %s; last error: %s"
+              .formatted(
+                  e.getMessage(),
+                  open.size(),
+                  open.stream().limit(5).toList(),
+                  client.lastError()));
+    }
+    servers.records().all().forEach(MailRecord::checkEnd);
+    return servers.records().all().stream()
+        .collect(
+            Collectors.groupingBy(
+                record -> record.kind().label(), TreeMap::new, Collectors.counting()));
+  }
+
+  private static void sleep(Duration time) throws InterruptedException {
+    // There is no condition to wait for: the elapsed time is the purpose.
+    TimeUnit.NANOSECONDS.sleep(time.toNanos());
+  }
+
+  /** Cancels all requests. */
+  @Override
+  public synchronized void close() {
+    paused = true;
+    threads.shutdownNow();
+  }
+}

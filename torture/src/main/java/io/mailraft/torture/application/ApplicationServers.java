@@ -1,0 +1,121 @@
+package io.mailraft.torture.application;
+
+import io.mailraft.testkit.WebhookReceiver;
+import io.mailraft.torture.check.MailKind;
+import io.mailraft.torture.check.OutcomeLedger;
+import io.mailraft.torture.check.Violations;
+import io.mailraft.torture.faults.CleanupStack;
+import io.mailraft.torture.faults.NodeNetwork;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Servers to which nodes connect for the application: MX hosts, name server and webhook. */
+public final class ApplicationServers implements AutoCloseable {
+  /** Name of the secret that signs the requests of the webhook. */
+  static final String SECRET = "webhook";
+
+  /** Tag of all messages of the application. */
+  static final String TAG = "application";
+
+  private final NodeNetwork network;
+  private final Map<String, String> poolAddresses;
+  private final MailRecords records;
+  private final Receivers receivers;
+  private final WebhookReceiver webhook;
+  private final CleanupStack cleanupStack = new CleanupStack();
+
+  /**
+   * Starts the servers.
+   *
+   * @param poolAddresses address of each node in the pool
+   */
+  public ApplicationServers(
+      NodeNetwork network,
+      Map<String, String> poolAddresses,
+      OutcomeLedger ledger,
+      Violations violations)
+      throws IOException {
+    this.network = network;
+    this.poolAddresses = Map.copyOf(poolAddresses);
+    this.records = new MailRecords(violations);
+    this.receivers =
+        new Receivers(network.hostAddresses(), poolAddresses, records, ledger, violations);
+    cleanupStack.push(receivers::close);
+    try {
+      this.webhook = new WebhookReceiver(InetAddress.ofLiteral(network.address()));
+    } catch (IOException e) {
+      cleanupStack.after(e);
+      throw e;
+    }
+    cleanupStack.push(webhook::close);
+    webhook.script(new WebhookEndpoint(records, violations)::onRequest);
+  }
+
+  MailRecords records() {
+    return records;
+  }
+
+  Receivers receivers() {
+    return receivers;
+  }
+
+  /** Returns the port of the MX hosts. */
+  public int mxPort() {
+    return receivers.port();
+  }
+
+  /** Returns the port of the name server. */
+  public int dnsPort() {
+    return receivers.dnsPort();
+  }
+
+  /**
+   * Returns the cluster document. The zone {@code probe} keeps the default retries and timeouts,
+   * because the limits of I14 hold for these. It uses each connection once: a connection that was
+   * open before a fault would be an open transaction, to which the limits do not apply.
+   *
+   * @param defaultZone settings of the zone for the SMTP clients
+   * @param revision number that is a part of the names in the pool
+   */
+  String document(String defaultZone, int revision) {
+    String pool =
+        network.nodes().stream()
+            .map(
+                node ->
+                    "{ address: %s, name: %s }"
+                        .formatted(poolAddresses.get(node), Receivers.poolName(node, revision)))
+            .collect(Collectors.joining(", "));
+    String port = "port: " + receivers.port();
+    String retry = "receivers: { default: { retry: [2s] } }";
+    return String.join(
+        "\n",
+        "zones:",
+        "  default: " + defaultZone,
+        "  mx: { %s, %s, recipientDomains: ['*.%s'] }".formatted(port, retry, Receivers.DOMAIN),
+        "  pooled: { %s, %s, recipientDomains: ['*.%s'], poolHash: from, pool: [%s] }"
+            .formatted(port, retry, Receivers.domain(MailKind.POOLED), pool),
+        "  lingering: { %s, %s, recipientDomains: [%s], host: %s }"
+            .formatted(port, retry, Receivers.domain(MailKind.LINGERING), network.address()),
+        "  probe: { %s, recipientDomains: ['*.%s'],"
+            .formatted(port, Receivers.domain(MailKind.PROBE)),
+        "    receivers: { default: { maxMessagesPerConnection: 1 } } }",
+        "receivers:",
+        "  %s: { rate: %d/second, burst: %d }"
+            .formatted(
+                Receivers.domain(MailKind.THROTTLED),
+                Receivers.THROTTLE_PER_SECOND,
+                Receivers.THROTTLE_BURST),
+        "webhooks:",
+        "  endpoints:",
+        "    application: { url: '%s', secret: %s, tags: [%s], allowedNetworks: [%s] }"
+            .formatted(webhook.url("/events"), SECRET, TAG, network.range()),
+        "");
+  }
+
+  @Override
+  public void close() throws IOException {
+    cleanupStack.close();
+  }
+}

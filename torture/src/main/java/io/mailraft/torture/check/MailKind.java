@@ -1,0 +1,37 @@
+package io.mailraft.torture.check;
+
+import java.util.Locale;
+
+/** Kinds of the messages that an application submits by HTTP. Each has one recipient. */
+public enum MailKind {
+  /** Has a distant {@code deliverBy}, which only a wrong time of the cluster can reach. */
+  ORDINARY,
+  /** Belongs to a zone with a pool. */
+  POOLED,
+  /** Goes to a receiver with a rate. */
+  THROTTLED,
+  /** Has a {@code sendAt}. */
+  SCHEDULED,
+  /** Has a near {@code deliverBy}, and a receiver that defers every attempt. */
+  EXPIRING,
+  /** Its receiver delays the reply to DATA until another node has delivered the message. */
+  LINGERING,
+  /** An operator holds it, retries it, and releases it later. */
+  HELD,
+  /** An operator cancels it before its {@code sendAt}. */
+  CANCELLED,
+  /** An operator bounces it before its {@code sendAt}. */
+  BOUNCED,
+  /** Measures the service while a node is sick. Its zone has the default retries and timeouts. */
+  PROBE;
+
+  /** Returns whether each accepted message of this kind must reach its receiver. */
+  public boolean mustArrive() {
+    return this != EXPIRING && this != CANCELLED && this != BOUNCED;
+  }
+
+  /** Returns the name in ids and domains. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}
