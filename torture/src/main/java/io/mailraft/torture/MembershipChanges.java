@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * nodes that another fault has stopped. Like an operator, this class repeats a command that fails.
  */
 final class MembershipChanges {
-  private static final Duration COMMAND_MAX = Duration.ofSeconds(60);
+  private static final Duration COMMAND_MAX = Duration.ofMinutes(3);
   private static final Duration CALL_MAX = Duration.ofSeconds(5);
 
   /** An orderly stop takes less than ten seconds; the rest is for a machine that is busy. */
