@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.admin.ListProblemsRequest;
+import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
 import io.mailraft.testkit.FakeDnsServer;
@@ -134,12 +137,25 @@ class WayOutTest {
     } while (logLines(" returned ") > handovers);
     Await.until(
         TIMEOUT,
-        "top names the site",
-        () ->
-            CommandResult.of(cluster.node("n1"), "top", "--once")
-                .text()
-                .contains("cannot be reached for mail of zone default"));
+        "the site is a problem",
+        () -> problems().stream().anyMatch(text -> text.contains("cannot be reached for mail")));
     assertThat(faults()).isEmpty();
+  }
+
+  private List<String> problems() {
+    try (AdminClient admin = cluster.node("n1").adminClient()) {
+      return admin
+          .call(
+              TrafficGrpc.getListProblemsMethod(),
+              ListProblemsRequest.getDefaultInstance(),
+              ClusterRun.TIMEOUT)
+          .getProblemsList()
+          .stream()
+          .map(Problem::getText)
+          .toList();
+    } catch (UnreachableException | AdminRefusedException e) {
+      throw new AssertionError("no list of problems", e);
+    }
   }
 
   private long logLines(String text) {
