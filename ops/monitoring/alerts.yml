@@ -51,7 +51,7 @@ groups:
         annotations:
           summary: "Shards without a majority: {{ $value }}"
           description: Most replicas of a shard are down, so its mail waits. The other shards accept and deliver mail.
-          remedy: Run "mailraft status", and start the nodes that it names.
+          remedy: Run "mailraft status", and start the nodes that it names. If their disks are lost, run "mailraft shards --recover SHARD".
           runbook: docs/operate/alerts/shard-out.md
 
       - alert: MailraftDiskNearlyFull

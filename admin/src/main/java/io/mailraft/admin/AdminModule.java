@@ -142,6 +142,7 @@ public final class AdminModule {
             new NodeService(
                 queue.drains(),
                 queue.members(),
+                queue.shardRecovery(),
                 security.joins().tokens(),
                 security.joins().rotations()),
             new SecretService(security.secrets()),

@@ -16,11 +16,14 @@ import io.mailraft.api.admin.ListMembersResponse;
 import io.mailraft.api.admin.Member;
 import io.mailraft.api.admin.MemberState;
 import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.PlanShardRecoveryRequest;
+import io.mailraft.api.admin.RecoverShardRequest;
 import io.mailraft.api.admin.RemoveMemberRequest;
 import io.mailraft.api.admin.RemoveMemberResponse;
 import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
 import io.mailraft.api.admin.SetReplicasResponse;
+import io.mailraft.api.admin.ShardRecoveryPlan;
 import io.mailraft.api.admin.UndrainNodeRequest;
 import io.mailraft.api.admin.UndrainNodeResponse;
 import io.mailraft.config.value.Durations;
@@ -28,6 +31,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.operation.Drains;
+import io.mailraft.queue.recovery.ShardRecovery;
 import io.mailraft.security.join.JoinTokenIssuer;
 import io.mailraft.security.join.KeyRotations;
 import java.util.NoSuchElementException;
@@ -41,11 +45,17 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
 
   private final Drains drains;
   private final ClusterMembers members;
+  private final ShardRecovery shardRecovery;
   private final JoinTokenIssuer joinTokens;
   private final KeyRotations rotations;
 
   public NodeService(
-      Drains drains, ClusterMembers members, JoinTokenIssuer joinTokens, KeyRotations rotations) {
+      Drains drains,
+      ClusterMembers members,
+      ShardRecovery shardRecovery,
+      JoinTokenIssuer joinTokens,
+      KeyRotations rotations) {
+    this.shardRecovery = shardRecovery;
     this.drains = drains;
     this.members = members;
     this.joinTokens = joinTokens;
@@ -165,6 +175,37 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
           request.getAuthor());
     }
     return SetReplicasResponse.newBuilder().setChanged(changed).build();
+  }
+
+  @Override
+  public void planShardRecovery(
+      PlanShardRecoveryRequest request, StreamObserver<ShardRecoveryPlan> observer) {
+    respond(observer, () -> shardRecovery.plan(request.getShard()));
+  }
+
+  @Override
+  public void recoverShard(
+      RecoverShardRequest request, StreamObserver<ShardRecoveryPlan> observer) {
+    respond(observer, () -> recoverShard(request));
+  }
+
+  private ShardRecoveryPlan recoverShard(RecoverShardRequest request)
+      throws QueueException, InterruptedException {
+    RequestTexts.check(request.getAuthor(), request.getReason());
+    if (request.getGiveUp() != request.getSource().isEmpty()) {
+      throw new IllegalArgumentException("set either source or giveUp");
+    }
+    ShardRecoveryPlan plan =
+        shardRecovery.recover(
+            request.getShard(), Optional.of(request.getSource()).filter(node -> !node.isEmpty()));
+    LOG.warn(
+        "shard is recovered group={} source={} missing={} author=\"{}\" reason=\"{}\"",
+        plan.getShard(),
+        request.getGiveUp() ? "none" : plan.getSource(),
+        String.join(",", plan.getMissingList()),
+        request.getAuthor(),
+        request.getReason());
+    return plan;
   }
 
   @Override

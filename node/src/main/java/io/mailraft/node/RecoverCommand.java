@@ -129,7 +129,7 @@ final class RecoverCommand extends LocalCommand {
       separator = ", ";
     }
     return text.append(
-            "; if a majority of the cluster can run, start this node instead. Otherwise, stop them,"
+            "; if a majority of the cluster can run, start this node instead; \"mailraft shards --recover\" then continues a shard without a majority. Otherwise, stop them,"
                 + " and continue with the node that has the newest data")
         .toString();
   }

@@ -59,6 +59,7 @@ import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.recovery.BackupRestorer;
 import io.mailraft.queue.recovery.BackupWriter;
+import io.mailraft.queue.recovery.ShardRecovery;
 import io.mailraft.queue.replica.DiskSpaceMonitor;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.LeaderClient;
@@ -753,6 +754,11 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   /** Returns the restore of this cluster from a backup. */
   public BackupRestorer restorer() {
     return new BackupRestorer(replicas, documents, entries);
+  }
+
+  /** Returns the recovery of single shards. */
+  public ShardRecovery shardRecovery() {
+    return new ShardRecovery(replicas, entries);
   }
 
   /** Returns the confirmation of the cluster document. */

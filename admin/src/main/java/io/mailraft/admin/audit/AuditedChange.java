@@ -22,6 +22,7 @@ import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.QueueOperation;
+import io.mailraft.api.admin.RecoverShardRequest;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.RotateKeysRequest;
@@ -102,6 +103,12 @@ record AuditedChange(String action, String target, String settings, String reaso
           Optional.of(change(words(call.method()), "cluster", rotation));
       case AddShardsRequest added ->
           Optional.of(change(words(call.method()), "up to " + added.getShards(), added));
+      case RecoverShardRequest shard ->
+          Optional.of(
+              shard.getGiveUp()
+                  ? change("give up shard", shard.getShard(), shard)
+                  : change(
+                      "recover shard", shard.getShard() + " from " + shard.getSource(), shard));
       case SetReplicasRequest set ->
           Optional.of(change(words(call.method()), String.valueOf(set.getReplicas()), set));
       case AddSuppressionsRequest added ->

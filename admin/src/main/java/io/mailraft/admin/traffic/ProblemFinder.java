@@ -158,7 +158,9 @@ final class ProblemFinder {
             "its replicas are on "
                 + String.join(", ", replicas)
                 + (missing.isEmpty() ? "" : "; not reachable: " + String.join(", ", missing)),
-            "start the missing nodes")
+            "start the missing nodes; if their disks are lost, run \"mailraft shards --recover "
+                + shard
+                + "\"")
         .build();
   }
 

@@ -17,16 +17,17 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows the shards, or increases their number or that of their replicas. */
+/** Shows the shards, increases their number or that of their replicas, or recovers one. */
 @Command(
     name = "shards",
     description = {
       "Shows the shards, among which the queue is divided, or increases their number. Nodes open new"
           + " shards while they run, and store new mail in them. The number can never be reduced.",
-      "Each shard has replicas on several nodes. The other nodes use its mail through them.",
-      "Exit status: 0 if the cluster has this number of shards or replicas, and all are in use; 1 if"
+      "Each shard has replicas on several nodes. The other nodes use its mail through them. If most replicas of a shard are lost, --recover continues it with a remaining one.",
+      "Exit status: 0 if the cluster has this number of shards or replicas, and all are in use, or if the shard is recovered; 1 if"
           + " not; 2 if the command line is wrong; 3 if the node selected by --server"
           + " cannot be reached."
     })
@@ -47,6 +48,8 @@ public final class ShardsCommand extends AdminCommand implements Callable<Intege
               + " be less than now if no shard has more.")
   private int replicas;
 
+  @Mixin private ShardRecoveryOptions recovery = new ShardRecoveryOptions();
+
   @Option(
       names = "--wait",
       paramLabel = "TIME",
@@ -60,7 +63,14 @@ public final class ShardsCommand extends AdminCommand implements Callable<Intege
   public Integer call() throws AdminException, InterruptedException {
     Duration waitMax = duration("--wait", wait);
     boolean isGrowing = commandLine().getParseResult().hasMatchedOption("--increase-to");
-    if (commandLine().getParseResult().hasMatchedOption("--replicas")) {
+    boolean isCopying = commandLine().getParseResult().hasMatchedOption("--replicas");
+    if (recovery.isRequested()) {
+      if (isGrowing || isCopying || recovery.isAmbiguous()) {
+        throw invalid("--recover, --give-up, --increase-to and --replicas need a command each");
+      }
+      return recovery.run(this, waitMax);
+    }
+    if (isCopying) {
       if (isGrowing) {
         throw invalid("--increase-to and --replicas need two commands");
       }

@@ -69,6 +69,11 @@ public interface RaftGroupHandle {
   /** Returns the last position that this replica has applied. */
   AppliedPosition applied();
 
+  /** Returns the term and the index of the last entry in the log, which need not be committed. */
+  default AppliedPosition logEnd() {
+    return applied();
+  }
+
   /** Returns the last index that this replica knows to be committed. */
   long committedIndex();
 

@@ -101,7 +101,7 @@ public final class Recovery implements AutoCloseable {
           RaftRecovery.open(
               NodeReplicas.hostSettings(settings, known, clock),
               NodeReplicas.specs(control, shards),
-              group -> known.list().hasReplica(node, group));
+              known.list());
       MemberList stored = control.current().members();
       Recovery recovery =
           new Recovery(
@@ -216,10 +216,16 @@ public final class Recovery implements AutoCloseable {
           .forEach(zone -> changes.add(suspension(zone, author)));
     }
     last.put("control", List.of(write(changes)));
+    long index = RaftRecovery.nextIndex(newestEntries().getFirst().index(), members);
     for (Shard shard : shards) {
-      last.put("shard-" + shard.number(), shard.endLeases(number));
+      String group = "shard-" + shard.number();
+      last.put(
+          group,
+          lostShards().contains(group)
+              ? List.of(Shard.eventsLostBefore(index))
+              : shard.endLeases(number));
     }
-    return storage.complete(next, group -> last.getOrDefault(group, List.of()));
+    return storage.complete(next, index, group -> last.getOrDefault(group, List.of()));
   }
 
   private Record write(List<EntryChange> changes) {

@@ -58,7 +58,8 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   private final ReplicaClient replicas;
   private final LeadershipNotifier leadership;
   private final Semaphore awaited = new Semaphore(0);
-  private final PeriodicTasks statusTask;
+  private final PeriodicTasks tasks;
+  private volatile PeriodicTasks statusTask;
   private final Thread entryThread;
 
   /** Status of a replica; empty until one has answered, and if none answers any more. */
@@ -98,14 +99,18 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
     this.replicas = new ReplicaClient(group, name, replicas, peers);
     this.leadership =
         new LeadershipNotifier(name, () -> new LeadershipNotifier.State(false, term(), leader()));
+    this.tasks = tasks;
     this.statusTask = tasks.group();
     this.entryThread = Thread.ofVirtual().name("entries-" + name).unstarted(this::followEntries);
   }
 
-  /** Starts to follow the replicas. */
+  /** Starts to follow the replicas, for the first time or after {@link #retire}. */
   public void start() {
+    status = Optional.empty();
     statusTask.every(name + "-status", STATUS_INTERVAL, this::followStatus);
-    entryThread.start();
+    if (entryThread.getState() == Thread.State.NEW) {
+      entryThread.start();
+    }
   }
 
   /**
@@ -114,6 +119,7 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
    */
   void retire() {
     statusTask.stop();
+    statusTask = tasks.group();
   }
 
   private void followStatus() throws InterruptedException {

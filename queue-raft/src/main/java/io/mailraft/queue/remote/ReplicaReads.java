@@ -225,6 +225,8 @@ public final class ReplicaReads implements ReplicaService {
             .setCommitted(replica.committedIndex())
             .setTerm(replica.term())
             .setLeader(replica.leader().orElse(""));
+    AppliedPosition logEnd = replica.logEnd();
+    status.setLogTerm(logEnd.term()).setLogIndex(logEnd.index());
     Optional<Map<String, Long>> oldest = shard.oldest();
     status.setCounting(oldest.isEmpty()).setResults(shard.results(request.getCounted()));
     replica

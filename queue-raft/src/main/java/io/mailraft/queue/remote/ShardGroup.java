@@ -13,6 +13,7 @@ import io.mailraft.queue.store.Store;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * Raft group of a shard: the replica of this node or, as long as it has none, that of another node.
@@ -20,10 +21,15 @@ import java.util.function.BiConsumer;
  */
 public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
   private final String self;
-  private final RaftGroupHandle replica;
+  private final LongSupplier firstIndex;
   private final RemoteGroup remote;
   private final LeadershipNotifier leadership;
+  private volatile RaftGroupHandle replica;
   private volatile RaftGroupHandle current;
+  private volatile Optional<BiConsumer<Long, Store.Frozen>> checksumHandler = Optional.empty();
+
+  /** Value of {@code firstIndex} for which the replica was prepared. */
+  private volatile long replicaFirstIndex;
 
   /**
    * Creates the group of a node with a replica.
@@ -31,49 +37,66 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
    * @param self id of this node
    * @param replica replica of this node; need not be open
    * @param remote replica of another node; not started
+   * @param firstIndex returns the first log index after the last recovery of the shard; 0: none
    */
-  public ShardGroup(String self, RaftGroupHandle replica, RemoteGroup remote) {
+  public ShardGroup(
+      String self, RaftGroupHandle replica, RemoteGroup remote, LongSupplier firstIndex) {
     this.self = self;
     this.replica = replica;
     this.remote = remote;
+    this.firstIndex = firstIndex;
     this.current = replica;
     this.leadership =
         new LeadershipNotifier(
             replica.name(),
             () -> LeadershipNotifier.State.read(this::leading, this::term, this::leader));
-    replica.onLeadership(
+    forwardLeadership(replica, leadership);
+    forwardLeadership(remote, leadership);
+  }
+
+  private static void forwardLeadership(RaftGroupHandle from, LeadershipNotifier to) {
+    from.onLeadership(
         new Listener() {
           @Override
           public void leading(long term) {
-            leadership.changed();
+            to.changed();
           }
 
           @Override
           public void following(Optional<String> leader) {
-            leadership.changed();
+            to.changed();
           }
         });
   }
 
-  /**
-   * Uses the replica of another node. Call this method at most once, and before the group is used.
-   */
+  /** Uses the replica of another node. Only one thread at a time may change the replica in use. */
   public void useRemote() {
-    remote.onLeadership(
-        new Listener() {
-          @Override
-          public void leading(long term) {
-            throw new IllegalStateException("a remote group never leads");
-          }
+    if (!isRemote()) {
+      remote.start();
+      current = remote;
+      leadership.changed();
+    }
+  }
 
-          @Override
-          public void following(Optional<String> leader) {
-            leadership.changed();
-          }
-        });
-    remote.start();
-    current = remote;
-    leadership.changed();
+  /** Returns whether the shard was recovered, and {@link #replace} was not called since. */
+  public boolean isSuperseded() {
+    return replicaFirstIndex != firstIndex.getAsLong();
+  }
+
+  /**
+   * Sets the replica for the new Raft group of a recovered shard.
+   *
+   * @param next replica that is not open yet
+   * @param nextFirstIndex first log index of its group
+   */
+  public void replace(RaftGroupHandle next, long nextFirstIndex) {
+    checksumHandler.ifPresent(next::onChecksum);
+    forwardLeadership(next, leadership);
+    replica = next;
+    if (!isRemote()) {
+      current = next;
+    }
+    replicaFirstIndex = nextFirstIndex;
   }
 
   /**
@@ -116,7 +139,7 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
 
   @Override
   public CompletableFuture<ApplyResult> propose(Record record) {
-    return current.propose(record);
+    return isSuperseded() ? remote.propose(record) : current.propose(record);
   }
 
   @Override
@@ -126,7 +149,7 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
 
   @Override
   public boolean leading() {
-    return current.leading();
+    return !isSuperseded() && current.leading();
   }
 
   @Override
@@ -147,6 +170,11 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
   @Override
   public AppliedPosition applied() {
     return current.applied();
+  }
+
+  @Override
+  public AppliedPosition logEnd() {
+    return current.logEnd();
   }
 
   @Override
@@ -181,6 +209,7 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
 
   @Override
   public void onChecksum(BiConsumer<Long, Store.Frozen> handler) {
+    checksumHandler = Optional.of(handler);
     replica.onChecksum(handler);
   }
 

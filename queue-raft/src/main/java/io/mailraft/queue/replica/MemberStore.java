@@ -159,7 +159,15 @@ public final class MemberStore {
     remaining.removeIf(node -> node.equals(name) || !list.hasReplica(node, shard));
     return remaining.isEmpty()
         ? Optional.of("node " + name + " has the only complete replica of " + shard + "; try later")
-        : majorityRefusal(shard, name, remaining);
+        : majorityRefusal(shard, name, remaining)
+            .map(
+                reason ->
+                    replicas.availability().isOut(ShardFactory.number(shard))
+                        ? shard
+                            + " has no majority; start its nodes, or run \"mailraft shards --recover "
+                            + shard
+                            + "\" first"
+                        : reason);
   }
 
   private Optional<String> majorityRefusal(String group, String name, Set<String> remaining) {

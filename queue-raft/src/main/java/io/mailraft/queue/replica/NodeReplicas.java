@@ -298,7 +298,8 @@ public final class NodeReplicas implements AutoCloseable {
             this::supported,
             traffic,
             tasks);
-    ShardGroup group = new ShardGroup(self, host.group(name), remote);
+    ShardGroup group =
+        new ShardGroup(self, host.group(name), remote, () -> members.list().firstIndex(name));
     placedGroups.add(group);
     shard.bind(group, remote);
     return group;
@@ -317,8 +318,10 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Uses the replicas of other nodes for the shards of which this node has none. */
   private void followRemoteShards() {
-    for (ShardGroup group : placedGroups) {
-      if (!members.list().hasReplica(self, group.name())) {
+    for (int shard = 0; shard < placedGroups.size(); shard++) {
+      ShardGroup group = placedGroups.get(shard);
+      replaceIfSuperseded(group, shards.get(shard));
+      if (!hasReplica(group)) {
         LOG.info("shard has no replica on this node group={}", group.name());
         group.useRemote();
       } else {
@@ -327,10 +330,33 @@ public final class NodeReplicas implements AutoCloseable {
     }
   }
 
+  private boolean hasReplica(ShardGroup group) {
+    return members.list().hasReplica(self, group.name()) && host.canOpen(group.name());
+  }
+
+  /** Follows the recovery of a shard. Its replica on this node must not be in use. */
+  private void replaceIfSuperseded(ShardGroup group, Shard shard) {
+    if (group.isSuperseded()) {
+      MemberList list = members.list();
+      long firstIndex = list.firstIndex(group.name());
+      try (Shard scratch = factory.idle().create(shard.number())) {
+        group.replace(
+            host.replace(
+                ShardFactory.group(shard),
+                ShardFactory.group(scratch),
+                Shard.eventsLostBefore(firstIndex),
+                list),
+            firstIndex);
+      }
+    }
+  }
+
   private void addLocal(String group) {
     synchronized (localGroups) {
-      localGroups.add(group);
-      groupListeners.forEach(listener -> listener.accept(group));
+      if (!localGroups.contains(group)) {
+        localGroups.add(group);
+        groupListeners.forEach(listener -> listener.accept(group));
+      }
     }
   }
 
@@ -386,7 +412,9 @@ public final class NodeReplicas implements AutoCloseable {
   }
 
   private void openShardsIfDue(Consumer<Shard> added) {
-    boolean isDue = shards.size() < storedShards || placedGroups.stream().anyMatch(this::isCopying);
+    boolean isDue =
+        shards.size() < storedShards
+            || placedGroups.stream().anyMatch(group -> isCopying(group) || group.isSuperseded());
     if (isDue && host.isOpen()) {
       openShards(added);
     }
@@ -394,7 +422,9 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Returns whether this node is to get a replica of a shard. */
   private boolean isCopying(ShardGroup group) {
-    return group.isRemote() && members.list().replicas(group.name()).contains(self);
+    MemberList list = members.list();
+    return group.isRemote()
+        && (list.replicas(group.name()).contains(self) || list.hasReplica(self, group.name()));
   }
 
   /** Returns whether a shard can store all fields of records. */
@@ -414,7 +444,8 @@ public final class NodeReplicas implements AutoCloseable {
         ShardGroup group = group(shard);
         connect(spec, group);
         groups.add(group);
-        if (!members.list().hasReplica(self, spec.name())) {
+        replaceIfSuperseded(group, shard);
+        if (!hasReplica(group)) {
           group.useRemote();
         } else if (host.open(spec.name())) {
           addLocal(spec.name());
@@ -436,8 +467,13 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Opens the replicas that this node gets, and uses those that have copied all data. */
   private void copyShards() {
-    for (ShardGroup group : placedGroups) {
-      if (isCopying(group)) {
+    for (int shard = 0; shard < placedGroups.size(); shard++) {
+      ShardGroup group = placedGroups.get(shard);
+      if (group.isSuperseded()) {
+        group.useRemote();
+        replaceIfSuperseded(group, shards.get(shard));
+      }
+      if (isCopying(group) && host.canOpen(group.name())) {
         if (!host.isOpen(group.name())) {
           LOG.info("copying a shard group={}", group.name());
           if (!host.open(group.name())) {
@@ -677,7 +713,7 @@ public final class NodeReplicas implements AutoCloseable {
   }
 
   /** Returns which of these nodes hold no lease or cannot be reached, sorted. */
-  List<String> deadNodes(Set<String> nodes) {
+  public List<String> deadNodes(Set<String> nodes) {
     List<String> unreachable = unreachableNodes();
     return nodes.stream()
         .filter(

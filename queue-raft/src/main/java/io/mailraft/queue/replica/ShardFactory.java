@@ -55,6 +55,11 @@ public record ShardFactory(
         new PeriodicTasks());
   }
 
+  /** Returns a factory of shards that have no effect on this node. */
+  ShardFactory idle() {
+    return ofIdleNode(settings, clock, new ControlStateMachine());
+  }
+
   public Shard create(int shard) {
     return new Shard(
         shard,

@@ -9,6 +9,7 @@ import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.api.log.NotificationRef;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.TrimHistory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.control.ControlStateMachine;
@@ -480,6 +481,16 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
               }
             });
     return ends;
+  }
+
+  /**
+   * Returns the first record of a shard whose data is lost. Readers of the event stream then get a
+   * gap.
+   */
+  public static Record eventsLostBefore(long index) {
+    return Record.newBuilder()
+        .setTrimHistory(TrimHistory.newBuilder().setFeedBeforeIndex(index).setLimit(1))
+        .build();
   }
 
   /**

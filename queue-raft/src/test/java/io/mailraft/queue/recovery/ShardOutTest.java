@@ -4,23 +4,29 @@ import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.admin.ShardRecoveryPlan;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
+import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
+import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.submit.Upload;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,6 +76,106 @@ final class ShardOutTest {
       }
       restarted.setZoneDemand(WAITING, 10);
       await("delivery of " + waiting, () -> cluster.deliveredTimes(waiting, 1) > 0);
+    }
+  }
+
+  @Test
+  void i14_a_shard_is_recovered_then_given_up_and_its_old_replicas_return() throws Exception {
+    // Shard 0 is on n1 and n2, shard 1 on n3 and n4.
+    try (QueueCluster cluster =
+        new QueueCluster(directory, 5, 2).replicas(2).leaseTerm(Duration.ofSeconds(5)).startAll()) {
+      Queue queue = cluster.queue("n3");
+      ShardRecovery recovery = queue.shardRecovery();
+      MessageId kept = submit(queue, key(0, 0));
+      MessageId healthy = submit(queue, key(1, 0));
+      assertThatThrownBy(() -> recovery.plan("shard-0")).hasMessageContaining("needs no recovery");
+
+      cluster.stop("n2");
+      assertThat(awaitPlan(cluster, queue).getMissingList()).containsExactly("n2");
+      assertThatThrownBy(() -> recovery.recover("shard-0", Optional.empty()))
+          .hasMessageContaining("--recover shard-0");
+      assertThat(recovery.recover("shard-0", Optional.of("n1")).getReplicasList())
+          .containsExactly("n1", "n5");
+      awaitReplicas(cluster, "n1", "n5");
+      assertThat(queue.findByIdempotencyKey(key(0, 0))).hasValue(kept);
+      MessageId lost = submit(queue, key(0, 1));
+
+      // The old replica returns, and both new ones are restarted.
+      cluster.start("n2");
+      await("moved replica", () -> Files.exists(cluster.data("n2").resolve("shard-0.old-1")));
+      cluster.stop("n1");
+      cluster.stop("n5");
+      cluster.open("n5");
+      cluster.start("n1");
+      await(
+          "mail of the new group on n2",
+          () ->
+              cluster.queue("n2").zones().getOrDefault(WAITING, DeliveryCounts.ZERO).total() == 2);
+      EventCursor before = queue.history().now();
+
+      cluster.stop("n1");
+      cluster.stop("n5");
+      assertThat(awaitPlan(cluster, queue).getSource()).isEmpty();
+      assertThatThrownBy(() -> recovery.recover("shard-0", Optional.of("n1")))
+          .hasMessageContaining("--give-up shard-0");
+      recovery.recover("shard-0", Optional.empty());
+      awaitReplicas(cluster, "n2", "n3");
+      MessageId later = submit(queue, key(0, 2));
+      try (EventStream stream = queue.history().follow(before)) {
+        assertThat(stream.next(100, TestTimeout.MAX).gap()).isTrue();
+      }
+
+      // A whole majority of the last group returns. One node has its disk, the other one an empty
+      // one.
+      cluster.start("n5");
+      Rejoin.moveAside(cluster.settings("n1"));
+      Rejoin.catchUp(cluster.settings("n1"), InstantSource.system(), progress -> {});
+      cluster.start("n1");
+      for (String node : cluster.running()) {
+        cluster.sink(node).manner(Sink.Manner.DELIVER);
+        cluster.queue(node).setZoneDemand(WAITING, 10);
+      }
+      await(
+          "deliveries",
+          () -> cluster.deliveredTimes(later, 1) > 0 && cluster.deliveredTimes(healthy, 1) > 0);
+      cluster.awaitEmpty();
+      assertThat(cluster.deliveredTimes(lost, 1)).isZero();
+      assertThat(queue.verifyState(TestTimeout.MAX))
+          .hasSize(9)
+          .allMatch(sum -> sum.error().isEmpty());
+
+      // The recovery of the whole cluster finds the data of the recovered shard.
+      cluster.running().forEach(node -> assertThat(cluster.sink(node).failures()).isEmpty());
+      long index = queue.groups().get(1).appliedIndex();
+      cluster.running().forEach(cluster::stop);
+      try (Recovery alone = Recovery.open(cluster.settings("n3"), InstantSource.system())) {
+        assertThat(alone.lostShards()).isEmpty();
+        alone.complete(false, "ann");
+      }
+      Queue alone = cluster.start("n3");
+      assertThat(alone.findByIdempotencyKey(key(0, 2))).hasValue(later);
+      assertThat(alone.groups()).allMatch(group -> group.appliedIndex() > index);
+    }
+  }
+
+  private static ShardRecoveryPlan awaitPlan(QueueCluster cluster, Queue queue) throws Exception {
+    await("shard-0 out", () -> queue.health().shardsOut().contains("shard-0"));
+    await(
+        "leases of the running nodes",
+        () ->
+            queue.cluster().nodes().values().stream()
+                .allMatch(node -> node.live() == cluster.running().contains(node.name())));
+    return queue.shardRecovery().plan("shard-0");
+  }
+
+  private static void awaitReplicas(QueueCluster cluster, String... nodes) {
+    for (String node : cluster.running()) {
+      await(
+          "new replicas on " + node,
+          () -> {
+            assertThat(cluster.running()).flatMap(each -> cluster.sink(each).failures()).isEmpty();
+            return cluster.queue(node).members().replicas("shard-0").equals(List.of(nodes));
+          });
     }
   }
 

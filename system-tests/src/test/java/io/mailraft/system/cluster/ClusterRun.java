@@ -87,7 +87,8 @@ public final class ClusterRun implements AutoCloseable {
         new ClusterRun(name, RunningCluster.create(nodes, sinkAddress, options), false);
     run.receive(script, received -> {});
     try {
-      run.cluster.startAll(TIMEOUT);
+      // The nodes share the processors, so a large cluster needs more time.
+      run.cluster.startAll(TIMEOUT.multipliedBy(Math.max(1, nodes - 2)));
       return run;
     } catch (Exception e) {
       try {

@@ -34,6 +34,9 @@ final class ClusterConfigs {
             .collect(Collectors.joining(", ", "{ ", " }"));
     List<String> settings =
         new ArrayList<>(List.of("name: local", "shards: " + options.shards(), "peers: " + peers));
+    if (options.replicas() > 0) {
+      settings.add("replicas: " + options.replicas());
+    }
     // Other nodes cannot join a cluster without certificates.
     if (options.additionalNodes() > 0
         || nodes.stream().anyMatch(node -> !node.environment().isLoopback())) {

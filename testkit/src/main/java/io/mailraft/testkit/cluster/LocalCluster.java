@@ -47,6 +47,7 @@ public final class LocalCluster implements AutoCloseable {
    * @param additionalNodes number of further nodes that can join the cluster later; if it is not 0,
    *     all nodes have certificates
    * @param shards number of shards
+   * @param replicas replicas of each shard; 0: the default
    * @param sink destination of all mail of the zone default
    * @param settings additional sections of every config file, as YAML; empty for none
    * @param javaOptions additional JVM options of every node
@@ -58,6 +59,7 @@ public final class LocalCluster implements AutoCloseable {
       int nodes,
       int additionalNodes,
       int shards,
+      int replicas,
       InetSocketAddress sink,
       String settings,
       List<String> javaOptions,
@@ -81,6 +83,7 @@ public final class LocalCluster implements AutoCloseable {
           nodes,
           0,
           1,
+          0,
           new InetSocketAddress(InetAddress.ofLiteral(NodeEnvironment.LOOPBACK), sinkPort),
           "",
           List.of(),
@@ -92,7 +95,16 @@ public final class LocalCluster implements AutoCloseable {
     /** Returns a copy with this number of nodes that can join the cluster later. */
     public Options withAdditionalNodes(int number) {
       return new Options(
-          nodes, number, shards, sink, settings, javaOptions, launcher, environments, keep);
+          nodes,
+          number,
+          shards,
+          replicas,
+          sink,
+          settings,
+          javaOptions,
+          launcher,
+          environments,
+          keep);
     }
 
     /** Returns a copy with another number of shards. */
@@ -100,6 +112,22 @@ public final class LocalCluster implements AutoCloseable {
       return new Options(
           nodes,
           additionalNodes,
+          number,
+          replicas,
+          sink,
+          settings,
+          javaOptions,
+          launcher,
+          environments,
+          keep);
+    }
+
+    /** Returns a copy with another number of replicas of each shard. */
+    public Options withReplicas(int number) {
+      return new Options(
+          nodes,
+          additionalNodes,
+          shards,
           number,
           sink,
           settings,
@@ -115,6 +143,7 @@ public final class LocalCluster implements AutoCloseable {
           nodes,
           additionalNodes,
           shards,
+          replicas,
           other,
           settings,
           javaOptions,
@@ -126,7 +155,16 @@ public final class LocalCluster implements AutoCloseable {
     /** Returns a copy with these additional config sections. */
     public Options withSettings(String yaml) {
       return new Options(
-          nodes, additionalNodes, shards, sink, yaml, javaOptions, launcher, environments, keep);
+          nodes,
+          additionalNodes,
+          shards,
+          replicas,
+          sink,
+          yaml,
+          javaOptions,
+          launcher,
+          environments,
+          keep);
     }
 
     /** Returns a copy with these additional JVM options. */
@@ -135,6 +173,7 @@ public final class LocalCluster implements AutoCloseable {
           nodes,
           additionalNodes,
           shards,
+          replicas,
           sink,
           settings,
           List.of(more),
@@ -146,13 +185,31 @@ public final class LocalCluster implements AutoCloseable {
     /** Returns a copy with another launcher. */
     public Options withLauncher(NodeLauncher other) {
       return new Options(
-          nodes, additionalNodes, shards, sink, settings, javaOptions, other, environments, keep);
+          nodes,
+          additionalNodes,
+          shards,
+          replicas,
+          sink,
+          settings,
+          javaOptions,
+          other,
+          environments,
+          keep);
     }
 
     /** Returns a copy with these environments by node name. */
     public Options withEnvironments(Map<String, NodeEnvironment> other) {
       return new Options(
-          nodes, additionalNodes, shards, sink, settings, javaOptions, launcher, other, keep);
+          nodes,
+          additionalNodes,
+          shards,
+          replicas,
+          sink,
+          settings,
+          javaOptions,
+          launcher,
+          other,
+          keep);
     }
 
     /** Returns a copy that keeps or removes the directory. */
@@ -161,6 +218,7 @@ public final class LocalCluster implements AutoCloseable {
           nodes,
           additionalNodes,
           shards,
+          replicas,
           sink,
           settings,
           javaOptions,

@@ -285,6 +285,19 @@ public final class GroupReplica
   }
 
   @Override
+  public AppliedPosition logEnd() {
+    AppliedPosition applied = applied();
+    return division()
+        .map(opened -> opened.getRaftLog().getLastEntryTermIndex())
+        .filter(last -> last.getIndex() > applied.index())
+        .map(
+            last ->
+                new AppliedPosition(
+                    last.getTerm(), last.getIndex(), applied.stampMillis(), applied.format()))
+        .orElse(applied);
+  }
+
+  @Override
   public long committedIndex() {
     return division().map(opened -> opened.getRaftLog().getLastCommittedIndex()).orElse(-1L);
   }

@@ -3,6 +3,7 @@ package io.mailraft.queue.raft.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mailraft.api.Baseline;
+import io.mailraft.api.log.Record;
 import io.mailraft.api.member.RegistrationResponse;
 import io.mailraft.api.member.Storage;
 import io.mailraft.config.node.PrivateFiles;
@@ -52,6 +53,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -130,6 +132,7 @@ public final class RaftHost implements AutoCloseable {
   private volatile @Nullable OpenStorage storage;
   private volatile @Nullable Throwable failure;
   private @Nullable RaftServer server;
+  private @Nullable StorageMembership ownStorage;
   private @Nullable Thread registrationThread;
   private boolean closed;
 
@@ -208,21 +211,20 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private synchronized GroupReplica add(GroupSpec group) {
+    if (replicas.containsKey(group.name())) {
+      throw new IllegalArgumentException("duplicate group " + group.name());
+    }
+    return put(group, members.list());
+  }
+
+  private GroupReplica put(GroupSpec group, MemberList list) {
     GroupReplica replica =
         new GroupReplica(
-            group,
-            id(settings.cluster(), group.name()),
-            settings,
-            memory,
-            room,
-            this::onFailed,
-            this::onClosed);
+            group, id(group.name(), list), settings, memory, room, this::onFailed, this::onClosed);
     replica.onCommitted(commitObserver);
     replica.onPropose(gate);
     Map<String, GroupReplica> next = new LinkedHashMap<>(replicas);
-    if (next.put(group.name(), replica) != null) {
-      throw new IllegalArgumentException("duplicate group " + group.name());
-    }
+    next.put(group.name(), replica);
     replicas = Collections.unmodifiableMap(next);
     return replica;
   }
@@ -231,10 +233,83 @@ public final class RaftHost implements AutoCloseable {
    * Returns the id of a group. It depends on the cluster, so a node with a wrong peer address
    * cannot join the group of another cluster. Nodes of another {@link Baseline} cannot exchange
    * logs and snapshots either.
+   *
+   * @param firstIndex see {@link MemberList#firstIndex}
    */
-  static RaftGroupId id(String cluster, String group) {
-    return RaftGroupId.valueOf(
-        UUID.nameUUIDFromBytes(Baseline.name(cluster + "/" + group).getBytes(UTF_8)));
+  static RaftGroupId id(String cluster, String group, long firstIndex) {
+    String name = cluster + "/" + group + (firstIndex == 0 ? "" : "/" + firstIndex);
+    return RaftGroupId.valueOf(UUID.nameUUIDFromBytes(Baseline.name(name).getBytes(UTF_8)));
+  }
+
+  private RaftGroupId id(String group, MemberList list) {
+    return id(settings.cluster(), group, list.firstIndex(group));
+  }
+
+  /**
+   * Closes the replica of a recovered shard, and replaces it by one of the new Raft group, which is
+   * not open yet. See {@link ShardReplacement}.
+   *
+   * @param scratch the same group with a state machine that nothing else uses
+   * @param lost first record of a shard that is given up
+   * @param list members with the recovery
+   * @return the new replica. After an error, the listeners of {@link #onBroken} get it
+   */
+  public synchronized RaftGroupHandle replace(
+      GroupSpec group, GroupSpec scratch, Record lost, MemberList list) {
+    GroupReplica old = replica(group.name());
+    RaftServer raftServer = server;
+    StorageMembership membership = ownStorage;
+    if (closed || raftServer == null || membership == null) {
+      return old;
+    }
+    GroupReplica next = put(group, list);
+    old.stopProposing();
+    try {
+      if (old.division().isPresent()) {
+        RaftClientReply reply =
+            raftServer.groupManagement(
+                GroupManagementRequest.newRemove(
+                    client, raftServer.getId(), calls.incrementAndGet(), old.id(), false, false));
+        if (!reply.isSuccess()) {
+          throw new IOException("cannot close group " + group.name(), reply.getException());
+        }
+      }
+      old.close();
+      members.save();
+      new ShardReplacement(settings, membership, list, group.name()).run(scratch, lost, memory);
+    } catch (IOException | RuntimeException e) {
+      onFailed(StartupErrors.describe(settings, e));
+    }
+    return next;
+  }
+
+  /**
+   * Returns false if the replica of a group belongs to the time before a recovery, or if this node
+   * is to continue the shard and lacks its data. As the only voter, it would continue without mail.
+   */
+  public boolean canOpen(String group) {
+    return canOpen(replica(group), members.list());
+  }
+
+  private boolean canOpen(GroupReplica replica, MemberList list) {
+    String group = replica.name();
+    return replica.id().equals(id(group, list))
+        && (list.firstIndex(group) == 0
+            || !list.hasReplica(settings.node(), group)
+            || Files.exists(directory(replica)));
+  }
+
+  /** Returns the number of the storage of a member; empty if it is not registered here. */
+  public OptionalLong storageNumber(String node) {
+    OpenStorage opened = storage;
+    if (opened == null) {
+      return OptionalLong.empty();
+    }
+    Storage known =
+        node.equals(settings.node())
+            ? opened.membership().storage()
+            : opened.membership().peers().get(node);
+    return known == null ? OptionalLong.empty() : OptionalLong.of(known.getNumber());
   }
 
   /**
@@ -296,6 +371,7 @@ public final class RaftHost implements AutoCloseable {
     }
     PrivateFiles.createDirectories(settings.directory());
     StorageMembership membership = StorageMembership.open(settings.directory());
+    ownStorage = membership;
     Set<String> registered = new HashSet<>(membership.peers().keySet());
     registered.add(settings.node());
     MemberList list = members.list();
@@ -346,7 +422,13 @@ public final class RaftHost implements AutoCloseable {
     members.saveFirst();
     beforeOpen.run();
     Map<String, Path> votes = new TreeMap<>();
-    replicas.values().forEach(replica -> votes.put(replica.name(), voteFile(replica)));
+    // One list for all groups: it changes as soon as the control group is open.
+    MemberList list = members.list();
+    for (String group : replicas.keySet()) {
+      votes.put(
+          group,
+          GroupDirectories.newest(settings, list, group).resolve("current").resolve(VoteFile.NAME));
+    }
     membership.checkGroups(votes);
     for (GroupReplica replica : replicas.values()) {
       GroupFiles.check(directory(replica));
@@ -354,9 +436,11 @@ public final class RaftHost implements AutoCloseable {
     PeerConnections channels = new PeerConnections(raftServer, members);
     channels.addAddresses();
     List<GroupReplica> placed =
-        replicas.values().stream().filter(replica -> isPlaced(replica, membership)).toList();
+        replicas.values().stream()
+            .filter(replica -> isPlaced(replica, membership) && canOpen(replica, list))
+            .toList();
     for (GroupReplica replica : placed) {
-      open(raftServer, replica);
+      open(raftServer, replica, list);
     }
     membership.addGroups(placed.stream().map(GroupReplica::name).collect(Collectors.toSet()));
     maintenance.schedule("raft-commit-indexes", INDEX_INTERVAL, this::saveCommittedIndexes);
@@ -401,8 +485,8 @@ public final class RaftHost implements AutoCloseable {
    * has a leader, the members of the cluster must not change. Otherwise, two nodes could begin with
    * different members, and have two majorities.
    *
-   * @return false if this host is closed, or the group cannot be opened. The listeners of {@link
-   *     #onBroken} get the error
+   * @return false if this host is closed, if {@link #canOpen} is false, or after an error, which
+   *     the listeners of {@link #onBroken} get
    */
   public synchronized boolean open(String group) {
     RaftServer raftServer = server;
@@ -411,10 +495,14 @@ public final class RaftHost implements AutoCloseable {
       return false;
     }
     GroupReplica replica = replica(group);
+    MemberList list = members.list();
+    if (!canOpen(replica, list)) {
+      return false;
+    }
     try {
       GroupFiles.check(directory(replica));
       opened.channels().addAddresses();
-      open(raftServer, replica);
+      open(raftServer, replica, list);
       opened.membership().addGroups(Set.of(group));
       return true;
     } catch (IOException | RuntimeException e) {
@@ -433,7 +521,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private Path directory(GroupReplica replica) {
-    return settings.directory().resolve(replica.id().getUuid().toString());
+    return GroupDirectories.of(settings.directory(), replica.id());
   }
 
   /**
@@ -610,9 +698,9 @@ public final class RaftHost implements AutoCloseable {
     return Optional.of(terms);
   }
 
-  private void open(RaftServer to, GroupReplica replica) throws IOException {
+  private void open(RaftServer to, GroupReplica replica, MemberList list) throws IOException {
     RatisProperties.setSegments(properties, Runtime.getRuntime().maxMemory(), replicas.size());
-    List<RaftPeer> peers = PeerConnections.peers(members.list().firstMembers(replica.name()));
+    List<RaftPeer> peers = PeerConnections.peers(list.firstMembers(replica.name()));
     RaftClientReply reply =
         to.groupManagement(
             GroupManagementRequest.newAdd(

@@ -1,49 +1,28 @@
 package io.mailraft.queue.raft.host;
 
-import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Record;
-import io.mailraft.config.node.PrivateFiles;
-import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.RaftHostSettings;
-import io.mailraft.queue.raft.group.CommittedIndexFile;
-import io.mailraft.queue.raft.group.EntryApplier;
-import io.mailraft.queue.raft.group.GroupFiles;
-import io.mailraft.queue.raft.group.GroupStorage;
-import io.mailraft.queue.raft.group.ReplicaDatabase;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageReplacement;
-import io.mailraft.queue.raft.ratis.LogEntries;
-import io.mailraft.queue.raft.ratis.LogVerifier;
-import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.raft.ratis.VoteFile;
-import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.RocksMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.apache.ratis.statemachine.SnapshotInfo;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * New storage for a node that continues its cluster alone, after the other nodes were lost.
@@ -71,17 +50,14 @@ public final class RaftRecovery implements AutoCloseable {
   static final long TERM_STEP = 1_000_000;
 
   private final RaftHostSettings settings;
+  private final MemberList known;
   private final StorageMembership previous;
   private final StorageReplacement replacement;
   private final RocksMemory memory;
-  private final Map<String, Replica> replicas = new TreeMap<>();
+  private final Map<String, ContinuedReplica> replicas = new TreeMap<>();
 
   /** Groups whose data the node does not have. */
   private final Set<String> lost = new TreeSet<>();
-
-  /** New replica of a group. */
-  private record Replica(
-      Path root, ReplicaDatabase database, GroupSpec spec, EntryApplier applier, LogEnd end) {}
 
   /**
    * End of the log of a group.
@@ -92,7 +68,9 @@ public final class RaftRecovery implements AutoCloseable {
    */
   public record LogEnd(long term, long index, long stampMillis) {}
 
-  private RaftRecovery(RaftHostSettings settings, StorageMembership previous) throws IOException {
+  private RaftRecovery(RaftHostSettings settings, MemberList known, StorageMembership previous)
+      throws IOException {
+    this.known = known;
     this.settings = settings;
     this.previous = previous;
     this.replacement = StorageReplacement.begin(settings.directory());
@@ -103,13 +81,12 @@ public final class RaftRecovery implements AutoCloseable {
    * Builds the new storage. No process may use the data directory.
    *
    * @param groups all groups of the cluster, whose state machines then have the recovered state
-   * @param isComplete returns whether this node has all data of a group
+   * @param known members with which this node would start
    * @throws CorruptStoreException if the old storage is damaged
    * @throws IOException if the old storage is incomplete, or a file cannot be read or written
    */
   public static RaftRecovery open(
-      RaftHostSettings settings, List<GroupSpec> groups, Predicate<String> isComplete)
-      throws IOException {
+      RaftHostSettings settings, List<GroupSpec> groups, MemberList known) throws IOException {
     Path directory = settings.directory();
     if (!Files.isDirectory(directory)) {
       throw new IOException("there is no data of this node: " + directory + " does not exist");
@@ -129,14 +106,17 @@ public final class RaftRecovery implements AutoCloseable {
     Map<String, Path> votes = new TreeMap<>();
     for (GroupSpec group : groups) {
       votes.put(
-          group.name(), root(settings, directory, group).resolve("current").resolve(VoteFile.NAME));
+          group.name(),
+          GroupDirectories.newest(settings, known, group.name())
+              .resolve("current")
+              .resolve(VoteFile.NAME));
     }
     previous.checkGroups(votes);
-    RaftRecovery recovery = new RaftRecovery(settings, previous);
+    RaftRecovery recovery = new RaftRecovery(settings, known, previous);
     boolean complete = false;
     try {
       for (GroupSpec group : groups) {
-        if (!isComplete.test(group.name())) {
+        if (!known.hasReplica(settings.node(), group.name())) {
           recovery.addEmpty(group);
         } else if (previous.groups().contains(group.name())) {
           recovery.add(group);
@@ -152,26 +132,14 @@ public final class RaftRecovery implements AutoCloseable {
     }
   }
 
-  private static Path root(RaftHostSettings settings, Path directory, GroupSpec group) {
-    return directory
-        .resolve(RaftHost.id(settings.cluster(), group.name()).getUuid().toString())
-        .toAbsolutePath();
+  /** Returns the directory of a new replica. The new list of members has no recovered shards. */
+  private Path root(GroupSpec group) {
+    return GroupDirectories.of(
+        replacement.created(), RaftHost.id(settings.cluster(), group.name(), 0));
   }
 
   private void addEmpty(GroupSpec group) throws IOException {
-    Path root = root(settings, replacement.created(), group);
-    PrivateFiles.createDirectories(root);
-    ReplicaDatabase database =
-        new ReplicaDatabase(root, group.replicatedState().tables(), memory, error -> {});
-    EntryApplier applier = new EntryApplier(group);
-    try {
-      database.open();
-      applier.load(database.store(), root);
-    } catch (IOException | RuntimeException e) {
-      database.close();
-      throw e;
-    }
-    replicas.put(group.name(), new Replica(root, database, group, applier, new LogEnd(0, -1, 0)));
+    replicas.put(group.name(), ContinuedReplica.empty(root(group), group, memory));
     lost.add(group.name());
   }
 
@@ -180,62 +148,9 @@ public final class RaftRecovery implements AutoCloseable {
     return Collections.unmodifiableSet(lost);
   }
 
-  /** Copies the database of a group, and applies the rest of the log to the copy. */
   private void add(GroupSpec group) throws IOException {
-    Path old = root(settings, settings.directory(), group);
-    Path log = old.resolve("current");
-    GroupFiles.check(old);
-    GroupStorage snapshots = new GroupStorage();
-    snapshots.init(old);
-    SnapshotInfo snapshot = snapshots.getLatestSnapshot();
-    long snapshotIndex = snapshot == null ? -1 : snapshot.getIndex();
-    LogVerifier.check(
-        log, new CommittedIndexFile(old).index(), snapshotIndex, RatisProperties.APPEND_BYTES_MAX);
-
-    Path root = root(settings, replacement.created(), group);
-    PrivateFiles.createDirectories(root);
-    if (Files.isDirectory(old.resolve("db"))) {
-      ReplicaDatabase.copy(old.resolve("db"), root.resolve("db"));
-    }
-    ReplicaDatabase database =
-        new ReplicaDatabase(root, group.replicatedState().tables(), memory, error -> {});
-    EntryApplier applier = new EntryApplier(group);
-    LogEnd[] end = {new LogEnd(0, -1, 0)};
-    try {
-      database.open();
-      if (database.applied().index() < snapshotIndex) {
-        database.replaceBy(snapshots.directory().orElseThrow());
-      }
-      applier.load(database.store(), old);
-      AppliedPosition applied = database.applied();
-      end[0] = new LogEnd(applied.term(), applied.index(), applied.stampMillis());
-      LogEntries.read(
-          log,
-          applied.index(),
-          RatisProperties.APPEND_BYTES_MAX,
-          logged -> {
-            if (logged.getIndex() != end[0].index() + 1) {
-              throw new CorruptStoreException(
-                  log, "entries after " + end[0].index() + " are missing");
-            }
-            if (logged.hasStateMachineLogEntry()) {
-              apply(group, applier, logged, database);
-            }
-            end[0] =
-                new LogEnd(logged.getTerm(), logged.getIndex(), database.applied().stampMillis());
-          });
-    } catch (IOException | RuntimeException e) {
-      database.close();
-      throw e;
-    }
-    replicas.put(group.name(), new Replica(root, database, group, applier, end[0]));
-  }
-
-  private static List<ApplyResult> apply(
-      GroupSpec group, EntryApplier applier, LogEntryProto logged, ReplicaDatabase database) {
-    EntryApplier.Written written = applier.write(logged, database.store());
-    group.replicatedState().applied(written.at());
-    return written.results();
+    Path old = GroupDirectories.newest(settings, known, group.name());
+    replicas.put(group.name(), ContinuedReplica.of(old, root(group), group, memory));
   }
 
   /** Returns the end of the log of each group whose data this node has, by its name. */
@@ -248,7 +163,7 @@ public final class RaftRecovery implements AutoCloseable {
 
   /** Returns the recovered rows of a group. */
   public ReadView view(String group) {
-    Replica replica = replicas.get(group);
+    ContinuedReplica replica = replicas.get(group);
     if (replica == null) {
       throw new IllegalArgumentException("no data of group " + group);
     }
@@ -259,12 +174,18 @@ public final class RaftRecovery implements AutoCloseable {
    * Replaces the old storage by the new one.
    *
    * @param members members of the cluster: this node, and the removed ones
+   * @param index index at which all logs continue; see {@link #nextIndex}
    * @param last returns the records of the last entry of a group, which must be accepted
    * @return new path of the old storage
    */
-  public Path complete(MemberList members, Function<String, List<Record>> last) throws IOException {
-    for (Replica replica : replicas.values()) {
-      finish(replica, last.apply(replica.spec().name()));
+  public Path complete(MemberList members, long index, Function<String, List<Record>> last)
+      throws IOException {
+    for (ContinuedReplica replica : replicas.values()) {
+      replica.finish(
+          TermIndex.valueOf(nextTerm(replica), index),
+          settings.clock().millis(),
+          last.apply(replica.group().name()),
+          settings.node());
     }
     Path created = replacement.created();
     CurrentMembers.write(created.resolve(CurrentMembers.NAME), members);
@@ -274,50 +195,30 @@ public final class RaftRecovery implements AutoCloseable {
     return replacement.complete().orElseThrow();
   }
 
-  private void finish(Replica replica, List<Record> records) throws IOException {
+  private long nextTerm(ContinuedReplica replica) throws IOException {
+    String group = replica.group().name();
     VoteFile vote =
         VoteFile.open(
-            root(settings, settings.directory(), replica.spec())
+            GroupDirectories.newest(settings, known, group)
                 .resolve("current")
                 .resolve(VoteFile.NAME),
             error -> {});
     // The end of a lost log is unknown. An earlier recovery has advanced all groups.
-    LogEnd end =
-        lost.contains(replica.spec().name())
-            ? ends().values().stream().max(Comparator.comparingLong(LogEnd::index)).orElseThrow()
-            : replica.end();
-    TermIndex at =
-        TermIndex.valueOf(
-            next(Math.max(end.term(), vote.getMetadata().getTerm()), TERM_STEP),
-            next(end.index(), INDEX_STEP));
-    Entry entry =
-        Entry.newBuilder().setStampMillis(settings.clock().millis()).addAllRecords(records).build();
-    List<ApplyResult> results =
-        apply(
-            replica.spec(),
-            replica.applier(),
-            LogEntryProto.newBuilder()
-                .setTerm(at.getTerm())
-                .setIndex(at.getIndex())
-                .setStateMachineLogEntry(
-                    StateMachineLogEntryProto.newBuilder()
-                        .setLogData(ByteString.copyFrom(entry.toByteArray())))
-                .build(),
-            replica.database());
-    List<ApplyResult> refused = new ArrayList<>(results);
-    refused.removeIf(ApplyResult.Accepted.class::isInstance);
-    if (!refused.isEmpty()) {
-      throw new IllegalStateException("last entry of " + replica.spec().name() + ": " + refused);
-    }
-    GroupStorage snapshots = new GroupStorage();
-    snapshots.init(replica.root());
-    snapshots.take(replica.database().store(), at);
-    replica.database().close();
-    Path current = replica.root().resolve("current");
-    PrivateFiles.createDirectories(current);
-    // The vote of this term is used, so the first leader has a later one.
-    VoteFile.open(current.resolve(VoteFile.NAME), error -> {})
-        .persist(RaftStorageMetadata.valueOf(at.getTerm(), RaftPeerId.valueOf(settings.node())));
+    long term =
+        lost.contains(group)
+            ? ends().values().stream().mapToLong(LogEnd::term).max().orElseThrow()
+            : replica.end().term();
+    return next(Math.max(term, vote.getMetadata().getTerm()), TERM_STEP);
+  }
+
+  /**
+   * Returns an index that no group of the cluster has reached. A recovery of the cluster advances
+   * all groups to the same index, and that of a shard is in the list of members.
+   *
+   * @param controlIndex any index of the control group since the last recovery of the cluster
+   */
+  public static long nextIndex(long controlIndex, MemberList members) {
+    return next(Math.max(controlIndex, members.highestFirstIndex()), INDEX_STEP);
   }
 
   static long next(long value, long step) {
@@ -327,7 +228,7 @@ public final class RaftRecovery implements AutoCloseable {
   /** Deletes the new storage, unless it is in use. */
   @Override
   public void close() throws IOException {
-    replicas.values().forEach(replica -> replica.database().close());
+    replicas.values().forEach(ContinuedReplica::close);
     memory.close();
     replacement.close();
   }

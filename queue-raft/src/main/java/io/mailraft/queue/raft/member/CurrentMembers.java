@@ -7,6 +7,7 @@ import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.SmallFile;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -182,6 +184,24 @@ public final class CurrentMembers implements AutoCloseable {
           listeners.add(listener);
           listener.accept(list);
         });
+  }
+
+  /** Waits until the newest known list is on disk. Listeners must not call this method. */
+  public void save() throws IOException {
+    try {
+      thread
+          .submit(
+              () -> {
+                write(file, list);
+                return file;
+              })
+          .get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while writing " + file);
+    } catch (ExecutionException e) {
+      throw new IOException("cannot write " + file + ": " + e.getCause(), e);
+    }
   }
 
   private void run(Runnable task) {

@@ -6,6 +6,7 @@ import io.mailraft.api.stored.StoredMember;
 import io.mailraft.api.stored.StoredMemberState;
 import io.mailraft.api.stored.StoredMembers;
 import io.mailraft.api.stored.StoredReplicas;
+import io.mailraft.api.stored.StoredShardRecovery;
 import io.mailraft.config.node.ClusterConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyException;
@@ -29,18 +30,21 @@ import java.util.stream.Collectors;
  * @param shards number of shards; 0 if none was added since the first start
  * @param shardsAddedMillis time of the last addition of shards, Unix milliseconds; 0: none
  * @param placement nodes that have a replica of each shard
+ * @param recoveries last recovery of each shard that had one, by the name of its group
  */
 public record MemberList(
     long version,
     Map<String, Member> all,
     int shards,
     long shardsAddedMillis,
-    ReplicaPlacement placement) {
+    ReplicaPlacement placement,
+    Map<String, RecoveredShard> recoveries) {
   /** No members are stored, because the list was never changed. */
   public static final MemberList NONE = of(Map.of());
 
   public MemberList {
     all = Collections.unmodifiableMap(new TreeMap<>(all));
+    recoveries = Collections.unmodifiableMap(new TreeMap<>(recoveries));
   }
 
   /**
@@ -50,7 +54,8 @@ public record MemberList(
   public static MemberList of(Map<String, HostPort> configured) {
     Map<String, Member> members = new TreeMap<>();
     configured.forEach((name, address) -> members.put(name, Member.first(name, address)));
-    return new MemberList(0, members, 0, 0, new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()));
+    return new MemberList(
+        0, members, 0, 0, new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()), Map.of());
   }
 
   /**
@@ -70,7 +75,7 @@ public record MemberList(
 
   /** Returns this list with another placement. */
   MemberList with(ReplicaPlacement next) {
-    return new MemberList(version, all, shards, shardsAddedMillis, next);
+    return new MemberList(version, all, shards, shardsAddedMillis, next, recoveries);
   }
 
   /**
@@ -118,13 +123,21 @@ public record MemberList(
           new ReplicaPlacement.Nodes(
               Set.copyOf(shard.getCompleteList()), Set.copyOf(shard.getCopyingList())));
     }
+    Map<String, RecoveredShard> recoveries = new TreeMap<>();
+    for (StoredShardRecovery shard : stored.getRecoveriesList()) {
+      recoveries.put(
+          shard.getGroup(),
+          new RecoveredShard(
+              shard.getFirstIndex(), shard.getNode(), shard.getStorage(), shard.getGivenUp()));
+    }
     int replicas = stored.getReplicas() == 0 ? ClusterConfig.REPLICAS : stored.getReplicas();
     return new MemberList(
         stored.getVersion(),
         members,
         stored.getShards(),
         stored.getShardsAddedMillis(),
-        new ReplicaPlacement(replicas, placed));
+        new ReplicaPlacement(replicas, placed),
+        recoveries);
   }
 
   /** Returns the stored form. */
@@ -161,6 +174,15 @@ public record MemberList(
                         .setGeneration(member.generation())
                         .setReplaces(member.replaces())
                         .addAllKeys(member.keys())));
+    recoveries.forEach(
+        (group, shard) ->
+            stored.addRecoveries(
+                StoredShardRecovery.newBuilder()
+                    .setGroup(group)
+                    .setFirstIndex(shard.firstIndex())
+                    .setNode(shard.node())
+                    .setStorage(shard.storage())
+                    .setGivenUp(shard.givenUp())));
     return stored.build();
   }
 
@@ -168,12 +190,12 @@ public record MemberList(
   public MemberList with(Member member) {
     Map<String, Member> next = new TreeMap<>(all);
     next.put(member.name(), member);
-    return new MemberList(version + 1, next, shards, shardsAddedMillis, placement);
+    return new MemberList(version + 1, next, shards, shardsAddedMillis, placement, recoveries);
   }
 
   /** Returns the next version of this list, with another number of shards. */
   public MemberList withShards(int number, long nowMillis) {
-    return new MemberList(version + 1, all, number, nowMillis, placement);
+    return new MemberList(version + 1, all, number, nowMillis, placement, recoveries);
   }
 
   /** Returns the next version of this list, with another number of wanted replicas. */
@@ -183,13 +205,44 @@ public record MemberList(
         all,
         shards,
         shardsAddedMillis,
-        new ReplicaPlacement(number, placement.shards()));
+        new ReplicaPlacement(number, placement.shards()),
+        recoveries);
   }
 
   /** Returns the next version of this list, in which a node has copied a shard. */
   public MemberList withCopied(String group, String node) {
     return new MemberList(
-        version + 1, all, shards, shardsAddedMillis, placement.copied(group, node));
+        version + 1, all, shards, shardsAddedMillis, placement.copied(group, node), recoveries);
+  }
+
+  /**
+   * Returns the next version of this list, in which a shard continues in a new Raft group.
+   *
+   * @param copying nodes that copy the first replica
+   */
+  public MemberList withRecovered(String group, RecoveredShard recovery, Set<String> copying) {
+    Map<String, ReplicaPlacement.Nodes> placed = new LinkedHashMap<>(placement.shards());
+    placed.put(group, new ReplicaPlacement.Nodes(Set.of(recovery.node()), copying));
+    Map<String, RecoveredShard> next = new TreeMap<>(recoveries);
+    next.put(group, recovery);
+    return new MemberList(
+        version + 1,
+        all,
+        shards,
+        shardsAddedMillis,
+        new ReplicaPlacement(placement.replicas(), placed),
+        next);
+  }
+
+  /** Returns the first log index of the present Raft group with a name; 0 without a recovery. */
+  public long firstIndex(String group) {
+    RecoveredShard recovery = recoveries.get(group);
+    return recovery == null ? 0 : recovery.firstIndex();
+  }
+
+  /** Returns the highest {@link #firstIndex} of all groups. */
+  public long highestFirstIndex() {
+    return recoveries.values().stream().mapToLong(RecoveredShard::firstIndex).max().orElse(0);
   }
 
   /**
@@ -219,7 +272,8 @@ public record MemberList(
         next,
         shards,
         shardsAddedMillis,
-        everywhere().placement());
+        everywhere().placement(),
+        Map.of());
   }
 
   /**

@@ -16,8 +16,9 @@ import java.util.TreeSet;
  * Nodes that have a replica of each shard. Immutable. Each member has a replica of the control
  * group.
  *
- * <p>A node keeps its replicas until it leaves the cluster. Replicas are only added: for new
- * shards, for those of a node that leaves, and if more are wanted.
+ * <p>A node keeps its replicas until it leaves the cluster, or the shard is recovered without it.
+ * Otherwise, replicas are only added: for new shards, for those of a node that leaves, and if more
+ * are wanted.
  *
  * @param replicas wanted replicas of each shard
  * @param shards nodes by the name of the group, in the order of the shards; empty while each member

@@ -221,6 +221,12 @@ public final class StorageMembership {
     }
   }
 
+  public synchronized void removeGroup(String name) throws IOException {
+    if (groups.remove(name)) {
+      write();
+    }
+  }
+
   /** Raises the generation of this storage, if the given one is higher. */
   public synchronized void raiseGeneration(long generation) throws IOException {
     if (generation > storage.getGeneration()) {

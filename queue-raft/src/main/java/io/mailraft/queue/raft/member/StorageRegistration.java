@@ -59,6 +59,9 @@ public final class StorageRegistration {
   private static final long LOG_INTERVAL_ROUNDS = 100;
   private static final int ANSWER_BYTES_MAX = 1 << 20;
 
+  private static final String LOST_SHARD_ADVICE =
+      "; if a shard has lost most of its replicas, run \"mailraft shards --recover SHARD\" on another node, then start again here";
+
   private final RaftHostSettings settings;
   private final CurrentMembers members;
   private final Optional<SslContext> tls;
@@ -115,8 +118,9 @@ public final class StorageRegistration {
         } else if (round % LOG_INTERVAL_ROUNDS == LOG_INTERVAL_ROUNDS / 4) {
           LOG.warn(
               "this node has lost its data, and cannot copy it until more of the other nodes run; no"
-                  + " answer from {}",
-              peers.failures);
+                  + " answer from {}{}",
+              peers.failures,
+              LOST_SHARD_ADVICE);
         }
         // Nothing signals the start of another node, so this is a poll.
         TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
@@ -141,13 +145,14 @@ public final class StorageRegistration {
       for (long round = 1; !isComplete(peers.answers.keySet(), allNodes); round++) {
         if (round % LOG_INTERVAL_ROUNDS == LOG_INTERVAL_ROUNDS / 4) {
           LOG.warn(
-              "{}; no answer from {}",
+              "{}; no answer from {}{}",
               allNodes
                   ? "not all nodes have registered the storage of this node yet"
                   : "the data directory is empty; this node joins the cluster after "
                       + requiredNodes(members.addresses().size())
                       + " other nodes have registered it",
-              peers.failures);
+              peers.failures,
+              rejoin ? LOST_SHARD_ADVICE : "");
         }
         // Nothing signals the start of another node, so this is a poll.
         TimeUnit.MILLISECONDS.sleep(allNodes ? 10 * RETRY_MILLIS : RETRY_MILLIS);

@@ -1,0 +1,173 @@
+package io.mailraft.ops.cluster;
+
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.PlanShardRecoveryRequest;
+import io.mailraft.api.admin.RecoverShardRequest;
+import io.mailraft.api.admin.ShardRecoveryPlan;
+import io.mailraft.api.admin.StatusRequest;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.CurrentUser;
+import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.ops.command.Terminal;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Option;
+
+/** Options of {@code mailraft shards} that recover a shard, and their dialog. */
+final class ShardRecoveryOptions {
+
+  private static final long INTERVAL_MILLIS = 200;
+
+  @Option(
+      names = "--recover",
+      paramLabel = "SHARD",
+      description =
+          "Continues a shard whose majority is lost for ever, like shard-0, with its newest remaining replica. Shows what can be lost, and asks for a confirmation.")
+  private String recovered = "";
+
+  @Option(
+      names = "--give-up",
+      paramLabel = "SHARD",
+      description =
+          "Continues a shard of which no replica is left. All its mail is lost. Asks for a confirmation.")
+  private String givenUp = "";
+
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description =
+          "Reason of --recover or --give-up for the audit log, at most 700 characters. Without it, they only show what they would do.")
+  private String reason = "";
+
+  @Option(
+      names = {"-y", "--yes"},
+      description =
+          "Recovers or gives up the shard without a question. Required without a terminal.")
+  private boolean yes;
+
+  boolean isRequested() {
+    return !recovered.isEmpty() || !givenUp.isEmpty();
+  }
+
+  boolean isAmbiguous() {
+    return !recovered.isEmpty() && !givenUp.isEmpty();
+  }
+
+  /** Shows the plan, carries it out after a confirmation, and returns the exit status. */
+  int run(AdminCommand command, Duration waitMax) throws AdminException, InterruptedException {
+    boolean givesUp = !givenUp.isEmpty();
+    String shard = givesUp ? givenUp : recovered;
+    ShardRecoveryPlan plan =
+        command.rpc(
+            NodesGrpc.getPlanShardRecoveryMethod(),
+            PlanShardRecoveryRequest.newBuilder().setShard(shard).build());
+    command.output(plan, out -> print(plan, out));
+    command.out().flush();
+    if (givesUp != plan.getSource().isEmpty()) {
+      return unchanged(
+          command,
+          givesUp
+              ? "a replica is left, so run: mailraft shards --recover " + shard
+              : "start a node with a replica, or run: mailraft shards --give-up " + shard,
+          ExitStatus.FAILED);
+    }
+    if (reason.isEmpty()) {
+      return unchanged(command, "to continue, add --reason TEXT", ExitStatus.USAGE);
+    }
+    Terminal terminal = Terminal.open(command.err());
+    if (!yes && !terminal.exists()) {
+      return unchanged(command, "to continue without a question, add --yes", ExitStatus.USAGE);
+    }
+    if (!yes && !terminal.confirms((givesUp ? "Give up " : "Recover ") + shard + "?")) {
+      return unchanged(command, "not confirmed", ExitStatus.FAILED);
+    }
+    ShardRecoveryPlan done =
+        command.rpc(
+            NodesGrpc.getRecoverShardMethod(),
+            RecoverShardRequest.newBuilder()
+                .setShard(shard)
+                .setSource(plan.getSource())
+                .setGiveUp(givesUp)
+                .setAuthor(CurrentUser.name())
+                .setReason(reason)
+                .build());
+    return waitMax.isZero() ? 0 : await(command, done, waitMax);
+  }
+
+  private static int unchanged(AdminCommand command, String advice, int status) {
+    command.err().println("nothing was changed; " + advice);
+    return status;
+  }
+
+  private static void print(ShardRecoveryPlan plan, PrintWriter out) {
+    String shard = plan.getShard();
+    String ids =
+        "(message ids that end with "
+            + HexFormat.of()
+                .toHexDigits((byte) Integer.parseInt(shard.substring(shard.indexOf('-') + 1)))
+            + ")";
+    out.println(
+        shard + " has no majority. Missing replicas: " + String.join(", ", plan.getMissingList()));
+    if (plan.getSource().isEmpty()) {
+      out.println("No replica is left, so the shard would continue empty.");
+      out.println("LOST: all its mail " + ids + ", with timelines and idempotency keys.");
+      out.println("Senders get no notification.");
+    } else {
+      out.println(
+          "It would continue with the replica of "
+              + plan.getSource()
+              + ". Undelivered: "
+              + plan.getDeliveries());
+      String since =
+          plan.getCompleteUntilMillis() == 0
+              ? "at any time"
+              : "after " + ConsoleText.time(plan.getCompleteUntilMillis());
+      out.println("Can be LOST: its mail " + ids + " that was accepted " + since + ".");
+      out.println("Can be sent twice: its mail that was delivered " + since + ".");
+    }
+    out.println("New replicas: " + String.join(", ", plan.getReplicasList()));
+    out.println("Make sure that the missing nodes are stopped, and not only disconnected.");
+  }
+
+  /** Waits until the shard has a leader and its new replicas. */
+  private static int await(AdminCommand command, ShardRecoveryPlan plan, Duration waitMax)
+      throws AdminException, InterruptedException {
+    long end = System.nanoTime() + waitMax.toNanos();
+    while (command
+        .rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+        .getGroupsList()
+        .stream()
+        .noneMatch(group -> isComplete(group, plan))) {
+      if (System.nanoTime() - end >= 0) {
+        command
+            .err()
+            .println(
+                "the recovery continues; see \"mailraft shards\", and the log of node "
+                    + plan.getReplicas(0)
+                    + ". Replicas are copied only while all shards have a leader");
+        return ExitStatus.FAILED;
+      }
+      TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
+    }
+    if (!command.json()) {
+      command
+          .out()
+          .println(
+              plan.getShard()
+                  + " works again. Remove each lost node with: mailraft node remove NAME");
+    }
+    return 0;
+  }
+
+  private static boolean isComplete(GroupStatus group, ShardRecoveryPlan plan) {
+    return group.getName().equals(plan.getShard())
+        && !group.getLeader().isEmpty()
+        && group.getReplicasList().containsAll(plan.getReplicasList());
+  }
+}

@@ -1,0 +1,259 @@
+package io.mailraft.queue.recovery;
+
+import static io.mailraft.queue.replica.MemberStore.refusal;
+
+import io.mailraft.api.admin.ShardRecoveryPlan;
+import io.mailraft.api.link.ReplicaStatus;
+import io.mailraft.api.link.ReplicaStatusRequest;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.raft.host.RaftRecovery;
+import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.queue.raft.member.RecoveredShard;
+import io.mailraft.queue.raft.member.ReplicaPlacement;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.MemberStore;
+import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.ShardFactory;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovery of one shard that has lost its majority, in a running cluster. Only operators begin it.
+ *
+ * <p>The decision is one change of the list of members: it names a new Raft group ({@link
+ * RecoveredShard}), its first replica, and the nodes that copy it. Each node follows the list, now
+ * or when it returns. No node leaves the cluster, and no other group changes.
+ */
+public final class ShardRecovery {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ShardRecovery.class);
+
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
+
+  private final NodeReplicas replicas;
+  private final MemberStore members;
+
+  public ShardRecovery(NodeReplicas replicas, KeyValueStore entries) {
+    this.replicas = replicas;
+    this.members = new MemberStore(entries, replicas);
+  }
+
+  /**
+   * Returns how a shard would be recovered. Changes nothing.
+   *
+   * @throws QueueException if the shard is unknown, or may still have a majority
+   */
+  public ShardRecoveryPlan plan(String group) throws QueueException, InterruptedException {
+    return plan(group, replicas.members().list());
+  }
+
+  private ShardRecoveryPlan plan(String group, MemberList list)
+      throws QueueException, InterruptedException {
+    int shard = checkOut(group);
+    ReplicaPlacement.Nodes nodes =
+        list.placement()
+            .nodes(group)
+            .orElseThrow(
+                () ->
+                    refusal(
+                        "each node has a replica of "
+                            + group
+                            + ", so it has a majority like the cluster; check the network between the Raft ports"));
+    Map<String, ReplicaStatus> answers = ask(shard, group, nodes);
+    // The order of Raft's elections.
+    Optional<Map.Entry<String, ReplicaStatus>> newest =
+        answers.entrySet().stream()
+            .max(
+                Map.Entry.comparingByValue(
+                    Comparator.comparingLong(ReplicaStatus::getLogTerm)
+                        .thenComparingLong(ReplicaStatus::getLogIndex)));
+    ShardRecoveryPlan.Builder plan = ShardRecoveryPlan.newBuilder().setShard(group);
+    nodes.complete().stream().filter(node -> !answers.containsKey(node)).forEach(plan::addMissing);
+    if (newest.isPresent()) {
+      ReplicaStatus source = newest.get().getValue();
+      checkMinority(group, source.getMembersList(), answers);
+      plan.setSource(newest.get().getKey())
+          .addReplicas(newest.get().getKey())
+          .setCompleteUntilMillis(source.getPosition().getStampMillis())
+          .setDeliveries(
+              source.getZonesList().stream()
+                  .mapToLong(
+                      zone ->
+                          zone.getQueued()
+                              + zone.getClaimed()
+                              + zone.getDeferred()
+                              + zone.getHeld())
+                  .sum());
+    }
+    for (String node : candidates(list)) {
+      if (plan.getReplicasCount() < list.placement().replicas() && !node.equals(plan.getSource())) {
+        plan.addReplicas(node);
+      }
+    }
+    if (plan.getReplicasCount() == 0) {
+      throw refusal("no active node holds a lease; see \"mailraft status\"");
+    }
+    return plan.build();
+  }
+
+  /** Returns the number of a shard that is out, in a cluster with a majority. */
+  private int checkOut(String group) throws QueueException {
+    List<String> groups = ShardFactory.groups(replicas.shards().size());
+    int shard = groups.indexOf(group);
+    if (shard < 0) {
+      throw new QueueException(
+          QueueException.Reason.UNKNOWN,
+          "unknown shard " + group + "; the shards are " + String.join(", ", groups));
+    }
+    if (replicas.groups().getFirst().leader().isEmpty()) {
+      throw refusal(
+          "the cluster has no majority; start the missing nodes. If most disks are lost, stop all nodes and run \"mailraft node recover\"");
+    }
+    Optional<String> leader = replicas.shardGroups().get(shard).leader();
+    if (leader.isPresent()) {
+      throw refusal(
+          group
+              + " needs no recovery: node "
+              + leader.get()
+              + " leads it; replace lost nodes with \"mailraft node remove\" and \"mailraft node join\"");
+    }
+    if (!replicas.availability().isOut(shard)) {
+      throw refusal(group + " may be electing a leader; try again in ten seconds");
+    }
+    return shard;
+  }
+
+  /** Returns the status of each replica that answers, by its node. */
+  private Map<String, ReplicaStatus> ask(int shard, String group, ReplicaPlacement.Nodes nodes)
+      throws QueueException, InterruptedException {
+    Set<String> asked = new TreeSet<>(nodes.complete());
+    asked.addAll(nodes.copying()); // They can vote before the list says so.
+    Map<String, CompletableFuture<ReplicaStatus>> calls = new TreeMap<>();
+    asked.forEach(
+        node ->
+            calls.put(
+                node,
+                replicas
+                    .peerService(node)
+                    .status(shard + 1, ReplicaStatusRequest.getDefaultInstance())));
+    long end = System.nanoTime() + ANSWER_TIMEOUT.toNanos();
+    Map<String, ReplicaStatus> answers = new TreeMap<>();
+    for (Map.Entry<String, CompletableFuture<ReplicaStatus>> call : calls.entrySet()) {
+      String node = call.getKey();
+      try {
+        answers.put(node, call.getValue().get(end - System.nanoTime(), TimeUnit.NANOSECONDS));
+      } catch (ExecutionException | TimeoutException e) {
+        call.getValue().cancel(false);
+        LOG.debug("no status of a replica group={} node={}", group, node, e);
+        boolean hasNoReplica = e.getCause() instanceof IllegalArgumentException;
+        if (!hasNoReplica
+            && replicas.control().current().node(node).filter(NodeRecord::live).isPresent()) {
+          throw refusal(
+              "node "
+                  + node
+                  + " has a replica of "
+                  + group
+                  + " and runs, but does not answer; repair its network, or stop it");
+        }
+      }
+    }
+    return answers;
+  }
+
+  private static void checkMinority(
+      String group, List<String> voters, Map<String, ReplicaStatus> answers) throws QueueException {
+    if (answers.values().stream().anyMatch(status -> !status.getLeader().isEmpty())) {
+      throw refusal(group + " needs no recovery: it has a leader; see \"mailraft status\"");
+    }
+    List<String> running = voters.stream().filter(answers::containsKey).sorted().toList();
+    if (running.size() > voters.size() / 2) {
+      throw refusal(
+          group
+              + " has a majority: its replicas on "
+              + String.join(", ", running)
+              + " answer; check their disks, and the network between their Raft ports");
+    }
+  }
+
+  /** Returns the running members. The one with the fewest replicas is first. */
+  private List<String> candidates(MemberList list) {
+    Set<String> running = new TreeSet<>(list.names(Member.State.ACTIVE));
+    replicas.deadNodes(running).forEach(running::remove);
+    return running.stream()
+        .sorted(
+            Comparator.comparingLong(
+                node ->
+                    list.placement().shards().values().stream()
+                        .filter(nodes -> nodes.complete().contains(node))
+                        .count()))
+        .toList();
+  }
+
+  /**
+   * Recovers a shard. Returns when the decision is committed; the nodes follow it within seconds.
+   *
+   * @param source source of the plan that the operator has confirmed; empty: all mail is lost
+   * @return the plan that is carried out
+   * @throws QueueException as for {@link #plan}, if the plan has another source by now, or if the
+   *     result is unknown after the timeout
+   */
+  public ShardRecoveryPlan recover(String group, Optional<String> source)
+      throws QueueException, InterruptedException {
+    MemberList planned = replicas.members().list();
+    ShardRecoveryPlan plan = plan(group, planned);
+    if (!plan.getSource().equals(source.orElse(""))) {
+      throw refusal(
+          plan.getSource().isEmpty()
+              ? "no replica of "
+                  + group
+                  + " answers; start a node that has one, or run \"mailraft shards --give-up "
+                  + group
+                  + "\""
+              : "node "
+                  + plan.getSource()
+                  + " has the newest replica of "
+                  + group
+                  + "; run \"mailraft shards --recover "
+                  + group
+                  + "\"");
+    }
+    String first = plan.getReplicas(0);
+    long storage =
+        replicas
+            .host()
+            .storageNumber(first)
+            .orElseThrow(
+                () ->
+                    refusal(
+                        "the data directory of node "
+                            + first
+                            + " is not known here yet; run the command on that node"));
+    Set<String> copying = Set.copyOf(plan.getReplicasList().subList(1, plan.getReplicasCount()));
+    var _ =
+        members.changeList(
+            list -> {
+              if (list.version() != planned.version()) {
+                throw refusal("the members of the cluster have just changed; repeat the command");
+              }
+              long firstIndex =
+                  RaftRecovery.nextIndex(replicas.groups().getFirst().applied().index(), list);
+              return list.withRecovered(
+                  group, new RecoveredShard(firstIndex, first, storage, source.isEmpty()), copying);
+            });
+    return plan;
+  }
+}
