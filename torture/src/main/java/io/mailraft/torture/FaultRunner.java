@@ -6,6 +6,7 @@ import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.check.LeadershipMonitor;
+import io.mailraft.torture.check.SickNodeCheck;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;
 import java.util.ArrayList;
@@ -92,9 +93,16 @@ final class FaultRunner {
     }
     Set<String> nodeNames = new HashSet<>(targets.stream().map(NodeProcess::id).toList());
     boolean affectsPath = fault.canCauseDuplicates() && affectsShards(nodeNames);
+    if (fault.isSickness() && affectsPath) {
+      // After this time, another node leads, and only the sick node can cause duplicates.
+      long now = System.nanoTime();
+      disruptions.addPast(Set.of(), true, now, now + SickNodeCheck.ACCEPT_MAX.toNanos());
+    }
     DisruptionLog.Disruption disruption =
         disruptions.begin(
-            fault.canCauseDuplicates() ? nodeNames : Set.of(), affectsPath, fault.endsProcesses());
+            fault.canCauseDuplicates() ? nodeNames : Set.of(),
+            affectsPath && !fault.isSickness(),
+            fault.endsProcesses());
     String nodesText = nodeNames.isEmpty() ? "none" : String.join(",", nodeNames);
     log.accept(
         "fault started: %s nodes=%s affectsShards=%b"

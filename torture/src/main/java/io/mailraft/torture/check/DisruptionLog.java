@@ -114,10 +114,11 @@ public final class DisruptionLog {
   }
 
   /**
-   * Records a disruption that was detected later, such as a new term. The parameters are those of
-   * {@link #begin}.
+   * Records a disruption whose end is known, such as a new term. The parameters are those of {@link
+   * #begin}.
    */
-  synchronized void addPast(Set<String> nodes, boolean allNodes, long beginNanos, long endNanos) {
+  public synchronized void addPast(
+      Set<String> nodes, boolean allNodes, long beginNanos, long endNanos) {
     Disruption disruption = new Disruption(nodes, allNodes, beginNanos - BEFORE.toNanos());
     disruption.untilNanos = endNanos + AFTER.toNanos();
     disruptions.add(disruption);
