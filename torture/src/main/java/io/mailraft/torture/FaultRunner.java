@@ -96,7 +96,7 @@ final class FaultRunner {
     if (fault.isSickness() && affectsPath) {
       // After this time, another node leads, and only the sick node can cause duplicates.
       long now = System.nanoTime();
-      disruptions.addPast(Set.of(), true, now, now + SickNodeCheck.ACCEPT_MAX.toNanos());
+      disruptions.addBounded(Set.of(), true, now, now + SickNodeCheck.ACCEPT_MAX.toNanos());
     }
     DisruptionLog.Disruption disruption =
         disruptions.begin(

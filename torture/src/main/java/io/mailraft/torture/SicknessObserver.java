@@ -35,7 +35,7 @@ final class SicknessObserver {
   private final Consumer<String> log;
 
   /**
-   * @param log receives the measured times and the findings
+   * @param log receives the measured times
    */
   SicknessObserver(
       LocalCluster cluster, Application application, Violations violations, Consumer<String> log) {
@@ -69,7 +69,6 @@ final class SicknessObserver {
       SickNodeCheck.Result result = check.result(System.nanoTime());
       log.accept("measured during %s: %s".formatted(fault.label(), result.measurements()));
       for (CheckFailure finding : result.findings()) {
-        log.accept("check failed: " + finding);
         violations.add(finding.check(), finding.text());
       }
     } finally {

@@ -66,6 +66,7 @@ final class TortureRun {
   private final FalseAlarmCheck falseAlarms;
   private final Optional<ApplicationRun> applicationRun;
   private final List<CheckFailure> findings = new ArrayList<>();
+  private final Set<Check> loggedChecks = new HashSet<>();
   private final long startNanos = System.nanoTime();
   private int completedRounds;
   private double explainable;
@@ -297,10 +298,20 @@ final class TortureRun {
         leakCheck.measure(node);
       }
     }
+    logNewViolations();
     log(
         "cluster recovered in %.1f s: acceptedMessages=%d openDeliveries=%d"
             .formatted(
                 (System.nanoTime() - healedNanos) / 1e9, ledger.acceptedMessages(), ledger.open()));
+  }
+
+  /** Logs the first violation of each check, so that a long run shows it before its end. */
+  private void logNewViolations() {
+    for (CheckFailure violation : testBed.violations().findings()) {
+      if (loggedChecks.add(violation.check())) {
+        log("check failed: " + violation);
+      }
+    }
   }
 
   /**

@@ -117,7 +117,7 @@ public final class DisruptionLog {
    * Records a disruption whose end is known, such as a new term. The parameters are those of {@link
    * #begin}.
    */
-  public synchronized void addPast(
+  public synchronized void addBounded(
       Set<String> nodes, boolean allNodes, long beginNanos, long endNanos) {
     Disruption disruption = new Disruption(nodes, allNodes, beginNanos - BEFORE.toNanos());
     disruption.untilNanos = endNanos + AFTER.toNanos();

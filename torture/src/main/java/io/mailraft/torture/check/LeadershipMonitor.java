@@ -125,14 +125,14 @@ public final class LeadershipMonitor {
   private void recordChanges(StatusResponse status, long now) {
     for (GroupStatus group : status.getGroupsList()) {
       if (increased("term of " + group.getName(), group.getTerm())) {
-        disruptions.addPast(Set.of(), true, lastNanos, now);
+        disruptions.addBounded(Set.of(), true, lastNanos, now);
       }
     }
     for (NodeStatus node : status.getNodesList()) {
       boolean expired =
           increased("expired epoch of " + node.getName(), node.getLive() ? 0 : node.getEpoch());
       if (increased("epoch of " + node.getName(), node.getEpoch()) || expired) {
-        disruptions.addPast(Set.of(node.getName()), false, lastNanos, now);
+        disruptions.addBounded(Set.of(node.getName()), false, lastNanos, now);
       }
     }
   }

@@ -40,8 +40,8 @@ class DisruptionLogTest {
   void the_covered_fraction_is_the_average_of_all_nodes_and_counts_overlaps_once() {
     // Including the time before and after each disruption: 5 to 20 for n1, and 15 to 29 for both
     // nodes.
-    disruptions.addPast(Set.of("n1"), false, at(10), at(16));
-    disruptions.addPast(Set.of(), true, at(20), at(25));
+    disruptions.addBounded(Set.of("n1"), false, at(10), at(16));
+    disruptions.addBounded(Set.of(), true, at(20), at(25));
     assertThat(disruptions.coveredFraction(NODES, now, at(40)))
         .isEqualTo((24 + 14) / 80.0, within(1e-9));
     assertThat(disruptions.coveredFraction(NODES, at(30), at(40))).isZero();
