@@ -45,7 +45,7 @@ public final class Application implements AutoCloseable {
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
   /** With more, the repetitions would keep a slow cluster from recovering. */
-  private static final int MESSAGES_IN_PROGRESS_MAX = 30;
+  private static final int MESSAGES_IN_PROGRESS_MAX = 40;
 
   /** Time for which a message is held. It ends well after the {@code sendAt} of the message. */
   private static final Duration HOLD = MailRecord.SEND_AFTER.plusSeconds(4);
@@ -54,7 +54,7 @@ public final class Application implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   /** Throttled messages come in batches, so that they wait for the throttle. */
-  private static final int THROTTLED_BATCH = 12;
+  private static final int THROTTLED_BATCH = 16;
 
   private static final int TURNS_PER_BATCH = 40;
   private static final List<MailKind> KINDS =
@@ -85,7 +85,7 @@ public final class Application implements AutoCloseable {
   /** Number of beginnings and ends of additions of shards. It is odd during an addition. */
   private final AtomicInteger shardChanges = new AtomicInteger();
 
-  private boolean paused;
+  private volatile boolean paused;
   private volatile boolean probing;
 
   /**
@@ -146,7 +146,10 @@ public final class Application implements AutoCloseable {
     shardChanges.incrementAndGet();
   }
 
-  private void execute(Task task) {
+  private synchronized void execute(Task task) {
+    if (threads.isShutdown()) {
+      return;
+    }
     threads.execute(
         () -> {
           try {
@@ -161,26 +164,28 @@ public final class Application implements AutoCloseable {
     // All nodes apply a new document within a second. Until then, their zones are the old ones.
     sleep(Duration.ofSeconds(3));
     for (int turn = 0; ; turn++) {
-      MailKind kind = KINDS.get(turn % KINDS.size());
-      startMessage(() -> send(kind));
+      startMessage(KINDS.get(turn % KINDS.size()));
       for (int i = 0; turn % TURNS_PER_BATCH == 0 && i < THROTTLED_BATCH; i++) {
-        startMessage(() -> send(MailKind.THROTTLED));
+        startMessage(MailKind.THROTTLED);
       }
       sleep(INTERVAL);
     }
   }
 
-  private synchronized void startMessage(Task task) {
-    if (!paused && inProgress.tryAcquire()) {
-      execute(
-          () -> {
-            try {
-              task.run();
-            } finally {
-              inProgress.release();
-            }
-          });
+  private void startMessage(MailKind kind) throws InterruptedException {
+    inProgress.acquire();
+    if (paused) {
+      inProgress.release();
+      return;
     }
+    execute(
+        () -> {
+          try {
+            send(kind);
+          } finally {
+            inProgress.release();
+          }
+        });
   }
 
   private void send(MailKind kind) throws InterruptedException {
@@ -354,7 +359,7 @@ public final class Application implements AutoCloseable {
   }
 
   /** Stops or continues to submit new messages. */
-  public synchronized void setPaused(boolean paused) {
+  public void setPaused(boolean paused) {
     this.paused = paused;
   }
 
@@ -403,7 +408,6 @@ public final class Application implements AutoCloseable {
   /** Cancels all requests. */
   @Override
   public synchronized void close() {
-    paused = true;
     threads.shutdownNow();
   }
 }

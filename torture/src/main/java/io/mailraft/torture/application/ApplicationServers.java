@@ -74,7 +74,8 @@ public final class ApplicationServers implements AutoCloseable {
   /**
    * Returns the cluster document. The zone {@code probe} keeps the default retries and timeouts,
    * because the limits of I14 hold for these. It uses each connection once: a connection that was
-   * open before a fault would be an open transaction, to which the limits do not apply.
+   * open before a fault would be an open transaction, to which the limits do not apply. The
+   * throttled receiver does the same, because EHLO then shows it when a send starts.
    *
    * @param defaultZone settings of the zone for the SMTP clients
    * @param revision number that is a part of the names in the pool
@@ -102,7 +103,7 @@ public final class ApplicationServers implements AutoCloseable {
             .formatted(port, Receivers.domain(MailKind.PROBE)),
         "    receivers: { default: { maxMessagesPerConnection: 1 } } }",
         "receivers:",
-        "  %s: { rate: %d/second, burst: %d }"
+        "  %s: { rate: %d/second, burst: %d, maxMessagesPerConnection: 1 }"
             .formatted(
                 Receivers.domain(MailKind.THROTTLED),
                 Receivers.THROTTLE_PER_SECOND,

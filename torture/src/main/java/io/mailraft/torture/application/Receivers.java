@@ -33,7 +33,7 @@ final class Receivers implements AutoCloseable {
   static final int THROTTLE_BURST = 3;
 
   /** Longer than the expiry of a lease and the delivery by another node. */
-  private static final Duration LINGER = Duration.ofSeconds(15);
+  private static final Duration LINGER = Duration.ofSeconds(25);
 
   private static final Pattern MESSAGE_ID = Pattern.compile("(?m)^Message-ID: (\\S+)");
 

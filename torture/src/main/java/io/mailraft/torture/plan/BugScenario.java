@@ -56,6 +56,9 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
    */
   private static final int PARTITION_MILLIS = 11_000;
 
+  /** Longer than an election, a lease and a delivery by another node. */
+  private static final int TAKEOVER_MILLIS = 20_000;
+
   /** Time in which the application submits several messages of each kind. */
   private static final int APPLICATION_MILLIS = 25_000;
 
@@ -163,7 +166,7 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
               new FaultPlan(
                   IntStream.rangeClosed(1, 3)
                       .mapToObj(
-                          node -> FaultInjection.ofNodes(FaultKind.CUT, DISCONNECT_MILLIS, node))
+                          node -> FaultInjection.ofNodes(FaultKind.CUT, TAKEOVER_MILLIS, node))
                       .map(cut -> new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of(cut)))
                       .toList()),
               Check.FENCED,
