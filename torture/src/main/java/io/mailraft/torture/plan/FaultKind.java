@@ -11,123 +11,112 @@ import java.util.stream.Collectors;
 /** Faults that the torture test can inject. */
 public enum FaultKind {
   /** SIGKILL; the node is restarted at the end. */
-  KILL(false),
+  KILL,
   /** SIGSTOP, and SIGCONT at the end. The duration can be shorter or longer than a lease. */
-  FREEZE(false),
+  FREEZE,
   /** SIGTERM to all target nodes at the same time; they are restarted at the end. */
-  STOP(false),
+  STOP,
   /** The sink rejects all recipients with 451. */
-  SINK_BUSY(false),
+  SINK_BUSY,
   /**
    * The sink delays every message by 1.5 s, so that many deliveries are in progress. In half of the
    * connections it delays the reply to DATA, in the others it delays reading the content.
    */
-  SINK_SLOW(false),
+  SINK_SLOW,
   /** The node is killed and its data directory is emptied. The node must rejoin. */
-  WIPE(false),
+  WIPE,
   /** Data files of the node are damaged, see {@link FileDamage}. The node must rejoin. */
-  CORRUPT(false),
+  CORRUPT,
   /** The machine of the node loses power. Data that was not synced to disk is lost. */
-  POWER_CUT(true),
+  POWER_CUT,
   /** The disk of the node is full. */
-  DISK_FULL(true),
+  DISK_FULL,
   /** The disk of the node becomes read-only, as ext4 does after a device error. */
-  READ_ONLY(true),
+  READ_ONLY,
   /** The first fdatasync and the first fsync of each thread fail with EIO. */
-  DISK_ERROR(true),
+  DISK_ERROR,
   /** Every fdatasync and fsync takes an additional 100 ms. */
-  DISK_SLOW(true),
+  DISK_SLOW,
   /** The node is disconnected from all other nodes, but not from clients and the sink. */
-  CUT(true),
+  CUT,
   /** The node has no network. */
-  ISOLATE(true),
+  ISOLATE,
   /** Packets from the node to other nodes are dropped. Packets in the other direction arrive. */
-  ONE_WAY(true),
+  ONE_WAY,
   /**
    * The target nodes cannot reach each other. A single target node cannot reach its neighbour. All
    * other connections work.
    */
-  PART(true),
+  PART,
   /** 20% of the packets to and from the node are lost. */
-  LOSS(true),
+  LOSS,
   /** Packets to and from the node are delayed by 25 ms, round trips by 50 ms. */
-  DELAY(true),
+  DELAY,
   /**
    * The wall clock of the node jumps forward or back by one day, and back to the correct time at
    * the end.
    */
-  CLOCK(true),
+  CLOCK,
   /**
    * Another node joins the cluster, and is a member in the following rounds. If no node is left,
    * the plan uses {@link #REMOVE}.
    */
-  JOIN(false),
+  JOIN,
   /**
    * The last node that has joined is removed from the cluster. If there is none, the plan uses
    * {@link #JOIN}.
    */
-  REMOVE(false),
+  REMOVE,
   /** The node is removed from the cluster. At the end, it joins again with an empty directory. */
-  REINSTALL(false),
+  REINSTALL,
   /** The node drains until the end. */
-  DRAIN(false),
+  DRAIN,
   /**
    * The target nodes are restarted with the other build, one after the other: with the newer one,
    * or back to the older one. See {@code RollingUpgrade}.
    */
-  UPGRADE(false),
+  UPGRADE,
   /** All writes to the disk of the node hang. */
-  DISK_HUNG(true),
+  DISK_HUNG,
   /** Every fdatasync and fsync takes an additional 3 s. */
-  DISK_VERY_SLOW(true),
+  DISK_VERY_SLOW,
   /** The disk of the node has less free space than {@code queue.minFreeBytes}. */
-  DISK_NEARLY_FULL(true),
+  DISK_NEARLY_FULL,
   /** Like {@link #READ_ONLY}, but for a minute. */
-  DISK_STAYS_READ_ONLY(true),
+  DISK_STAYS_READ_ONLY,
   /** The connections of the node to all receivers are refused. */
-  SMTP_REJECTED(true),
+  SMTP_REJECTED,
   /** The packets of the node to all receivers are dropped. */
-  SMTP_DROPPED(true),
+  SMTP_DROPPED,
   /** The packets of the node to its name server are dropped. */
-  DNS_DROPPED(true),
+  DNS_DROPPED,
   /** The link between the node and one other node is cut in both directions. */
-  LINK_CUT(true),
+  LINK_CUT,
   /** Packets from the node to one other node are dropped. */
-  LINK_ONE_WAY(true),
+  LINK_ONE_WAY,
   /** Like {@link #CLOCK}, but for a minute, and on a minority. */
-  WRONG_CLOCK(true),
+  WRONG_CLOCK,
   /**
    * The node is restarted with a longer {@code cluster.leaseTerm} than the others. After half of
    * the time, it is also disconnected from them.
    */
-  LEASE_TERM(true),
+  LEASE_TERM,
   /** Each round trip between two nodes takes 40 ms. No node is sick. */
-  FAR_APART(true),
+  FAR_APART,
   /** The cluster gets another shard, up to {@link #SHARDS_MAX}. */
-  ADD_SHARD(true),
+  ADD_SHARD,
   /** The cluster document gets other names for the addresses of its pool. */
-  CHANGE_DOCUMENT(true),
+  CHANGE_DOCUMENT,
   /** All nodes lose their data. A backup with queued mail is restored in a new cluster. */
-  RESTORE(true),
+  RESTORE,
   /** All nodes except one lose their data. This node is recovered, and the others join it. */
-  RECOVER(true);
+  RECOVER;
 
   /** Number of shards above which {@link #ADD_SHARD} adds none. */
   public static final int SHARDS_MAX = 4;
 
   private static final Duration LEAVE_MAX = Duration.ofSeconds(30);
   private static final Duration LEAVE_MAX_IF_DROPPED = Duration.ofSeconds(90);
-
-  private final boolean needsRoot;
-
-  FaultKind(boolean needsRoot) {
-    this.needsRoot = needsRoot;
-  }
-
-  /** Returns whether the fault needs root. */
-  public boolean needsRoot() {
-    return needsRoot;
-  }
 
   /**
    * Returns whether the fault affects nodes. It may affect any number of them: accepted mail may be
@@ -206,9 +195,9 @@ public enum FaultKind {
 
   /**
    * Returns whether the fault can cause duplicates, because it disconnects or stops nodes. Faults
-   * that only slow down a node or change its clock cannot, and neither can changes by an operator.
-   * If a lease expires or a leader changes because of them, {@link LeadershipMonitor} records a
-   * disruption.
+   * that only slow down a node, change its clock or block its lookups cannot, and neither can
+   * changes by an operator. If a lease expires or a leader changes because of them, {@link
+   * LeadershipMonitor} records a disruption.
    */
   public boolean canCauseDuplicates() {
     return affectsNodes()
