@@ -20,6 +20,7 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.raft.member.Member;
@@ -45,6 +46,10 @@ final class ProblemFinder {
   private static final String WARNING = "warning";
   private static final String INFO = "info";
   private static final List<String> SEVERITIES = List.of(CRITICAL, WARNING, INFO);
+
+  /** Faults with which a node accepts or delivers no mail at all. */
+  private static final Set<FaultCause> STOPPING_FAULTS =
+      Set.of(FaultCause.DISK_FULL, FaultCause.DISK_HUNG, FaultCause.STALLED, FaultCause.NO_DNS);
 
   /** Maximum number of sites and of failed domains. The most important ones are listed. */
   private static final int LISTED_MAX = 50;
@@ -223,16 +228,17 @@ final class ProblemFinder {
             });
   }
 
-  /** Returns the problem of a sick node. It is critical if all nodes have the same fault. */
+  /** Returns the problem of a sick node. It is critical if the fault stops mail on all nodes. */
   private Problem sick(String node, Fault fault) {
-    boolean isEverywhere =
-        queue.members().present().stream()
-            .allMatch(
-                member ->
-                    queue.health().reports().faults(member.name()).stream()
-                        .anyMatch(other -> other.getCause().equals(fault.getCause())));
+    boolean stopsMail =
+        STOPPING_FAULTS.stream()
+            .filter(cause -> cause.label().equals(fault.getCause()))
+            .anyMatch(
+                cause ->
+                    queue.members().present().stream()
+                        .allMatch(member -> queue.health().reports().has(member.name(), cause)));
     return problem(
-            isEverywhere ? CRITICAL : WARNING,
+            stopsMail ? CRITICAL : WARNING,
             "node-sick",
             "Node " + node + " is sick: " + fault.getCause(),
             fault.getDetail(),
