@@ -171,7 +171,7 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
                       .toList()),
               Check.FENCED,
               LoadKind.ALL);
-      case KEEP_LEADERSHIP -> sickLeader(FaultKind.DISK_NEARLY_FULL, Check.ACCEPTING);
+      case KEEP_LEADERSHIP -> sickLeader(FaultKind.DISK_HUNG, Check.ACCEPTING);
       case NO_HANDOVER -> sickLeader(FaultKind.SMTP_REJECTED, Check.LEAVING);
       case ALWAYS_READY -> sickLeader(FaultKind.DISK_NEARLY_FULL, Check.READINESS);
       case HIDE_FAULTS -> sickLeader(FaultKind.DISK_NEARLY_FULL, Check.NAMED);

@@ -122,7 +122,10 @@ public enum SeededBug {
       "io.mailraft.delivery.schedule.Handovers",
       Edit.atStart("mayLeave", code -> code.iconst_0().ireturn())),
   /** A node is ready although it accepts no mail. */
-  ALWAYS_READY("io.mailraft.queue.Queue", Edit.atStart("notReadyReason", Code::returnEmpty)),
+  ALWAYS_READY(
+      "io.mailraft.queue.Queue",
+      Edit.atStart("notReadyReason", Code::returnEmpty),
+      Edit.atStart("diskFault", Code::returnEmpty)),
   /** A node never finds its faults. */
   HIDE_FAULTS("io.mailraft.queue.health.NodeFaults", Edit.atStart("check", CodeBuilder::return_)),
   /** One detector of each node reports a fault for a few seconds from time to time. */
