@@ -407,9 +407,10 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
       return;
     } catch (ExecutionException e) {
       LOG.debug(
-          "claims dropped, because the replica stopped shard={} error={}",
+          "claims returned, because the replica stopped shard={} error={}",
           shard.number(),
           String.valueOf(e.getCause()));
+      giveBack(claims); // The recovery of a shard stops its replica, and this node continues.
       return;
     }
     List<ClaimedDelivery> ready = new ArrayList<>(claims.getDeliveriesCount());

@@ -17,10 +17,12 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.peer.DiskFullException;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardSettings;
+import io.mailraft.queue.store.AppliedPosition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -55,8 +57,12 @@ class LeaderCallsTest {
   }
 
   private LeaderClient client(FakePeerService leader) {
+    return client(leader, new FakeGroup());
+  }
+
+  private LeaderClient client(FakePeerService leader, FakeGroup group) {
     FakePeerService own = new FakePeerService(record -> DONE, (peer, credit) -> {});
-    return new LeaderClient(1, new FakeGroup(), own, Map.of(FakeGroup.LEADER, leader), timer);
+    return new LeaderClient(1, group, own, Map.of(FakeGroup.LEADER, leader), timer);
   }
 
   private static Outcome outcome(int number, OutcomeKind kind) {
@@ -68,7 +74,10 @@ class LeaderCallsTest {
   }
 
   private ClaimReceiver receiver(FakePeerService leader) {
-    LeaderClient client = client(leader);
+    return receiver(client(leader));
+  }
+
+  private ClaimReceiver receiver(LeaderClient client) {
     Shard shard =
         new Shard(
             0,
@@ -323,6 +332,19 @@ class LeaderCallsTest {
       assertThat(leader.attached).hasSize(1);
       // The fake group has no database, so reading the rows throws.
       leader.receivers.getFirst().claims(claim(1, 3), 3);
+      QueueCluster.await("another subscription", () -> leader.attached.size() == 2);
+      assertThat(leader.attached.getLast().getHoldingList()).isEmpty();
+    }
+  }
+
+  @Test
+  void i2_claims_are_returned_if_a_recovery_closes_the_replica_before_it_applies_them() {
+    FakePeerService leader = new FakePeerService(record -> DONE, (peer, credit) -> {});
+    CompletableFuture<AppliedPosition> applied = new CompletableFuture<>();
+    try (ClaimReceiver receiver = receiver(client(leader, new FakeGroup(index -> applied)))) {
+      receiver.onLease(new NodeLease.Lease(1, EPOCH));
+      leader.receivers.getFirst().claims(claim(1, 3), 3);
+      applied.completeExceptionally(new NotLeaderException("shard-0", Optional.empty()));
       QueueCluster.await("another subscription", () -> leader.attached.size() == 2);
       assertThat(leader.attached.getLast().getHoldingList()).isEmpty();
     }
