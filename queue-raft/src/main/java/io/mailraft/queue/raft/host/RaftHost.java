@@ -593,6 +593,12 @@ public final class RaftHost implements AutoCloseable {
       others.removeAll(replicas.keySet());
       others.removeIf(group -> !members.list().hasReplica(settings.node(), group));
       missing.apply(others).forEach(this::add);
+      // An interrupted call can have opened a shard that was then recovered without this node.
+      for (String group : membership.groups()) {
+        if (!members.list().hasReplica(settings.node(), group)) {
+          membership.removeGroup(group);
+        }
+      }
       Map<String, Long> terms = StorageRegistration.terms(List.copyOf(replicas.keySet()), answers);
       for (GroupReplica replica : replicas.values()) {
         Path file = voteFile(replica);
