@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -94,6 +95,14 @@ public final class ConnectionCheck {
   /** Returns what is wrong; empty if this node is not known to be sick. */
   public Optional<String> fault() {
     return byZone.values().stream().flatMap(one -> one.fault.stream()).sorted().findFirst();
+  }
+
+  /** Returns the zones in which this node is known to be sick. */
+  public Set<String> sickZones() {
+    return byZone.entrySet().stream()
+        .filter(zone -> zone.getValue().fault.isPresent())
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
   }
 
   /** Evaluates the tests that have ended, and starts those that are due. */

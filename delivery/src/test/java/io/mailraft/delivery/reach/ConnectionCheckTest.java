@@ -60,6 +60,7 @@ class ConnectionCheckTest {
     assertThat(check.fault().orElseThrow()).contains("node n2 reaches mx.example.net:25", "4.4.1");
     pass(3600);
     assertThat(check.fault()).as("without mail").isPresent();
+    assertThat(check.sickZones()).hasSize(1);
     reachable.add(HOST);
     pass(10);
     assertThat(check.fault()).isEmpty();

@@ -12,6 +12,7 @@ import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** Adapter between delivery and the health reports, by which nodes know whom the others reach. */
@@ -28,6 +29,7 @@ public final class ReachabilityAdapter implements OtherNodes {
   public static void report(Reachability reachability, NodeFaults faults) {
     faults.watch(FaultCause.NO_CONNECTIONS, reachability.connections()::fault);
     faults.watch(FaultCause.NO_DNS, reachability.resolver()::fault);
+    faults.reportZonesWithoutConnections(reachability.connections()::sickZones);
     faults.reportContacts(
         () ->
             reachability.contacts(System.nanoTime()).stream()
@@ -53,7 +55,7 @@ public final class ReachabilityAdapter implements OtherNodes {
             assignment -> assignment.assignments().zones().getOrDefault(zone, List.of()).stream())
         .filter(share -> share.connections() > 0)
         .map(Assignments.Share::node)
-        .filter(node -> !node.equals(self) && !reports.reachesNoReceivers(node))
+        .filter(node -> !node.equals(self) && reports.unreachedZones(node, Set.of(zone)).isEmpty())
         .filter(node -> !reports.haveNoSource(List.of(node), zone))
         .flatMap(node -> Optional.ofNullable(queue.cluster().nodes().get(node)).stream())
         .map(node -> peer(node, zone, reports))

@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /**
  * Latest health report of each member, this node included. The reports do not pass through a Raft
@@ -109,6 +110,20 @@ public final class HealthReports {
   /** Returns whether a node has recently reported a fault that keeps it from receivers. */
   public boolean reachesNoReceivers(String node) {
     return has(node, FaultCause.NO_CONNECTIONS) || has(node, FaultCause.NO_DNS);
+  }
+
+  /**
+   * Returns those of some zones whose receivers a node does not reach. Failed connections count
+   * only for their zone, because its receivers may admit only some of the nodes.
+   */
+  public Set<String> unreachedZones(String node, Set<String> zones) {
+    if (has(node, FaultCause.NO_DNS)) {
+      return zones;
+    }
+    return of(node).filter(FaultCause.NO_CONNECTIONS::isIn).stream()
+        .flatMap(report -> report.getZonesWithoutConnectionsList().stream())
+        .filter(zones::contains)
+        .collect(Collectors.toSet());
   }
 
   /**

@@ -26,6 +26,7 @@ public final class NodeFaults {
 
   private volatile Supplier<List<ReceiverContact>> contacts = List::of;
   private volatile Supplier<Set<String>> zonesWithoutSource = Set::of;
+  private volatile Supplier<Set<String>> zonesWithoutConnections = Set::of;
 
   public NodeFaults(InstantSource clock) {
     this.clock = clock;
@@ -52,6 +53,11 @@ public final class NodeFaults {
   /** Sets the supplier of the zones whose sources all have a failed proxy. It must not block. */
   public void reportZonesWithoutSource(Supplier<Set<String>> supplier) {
     zonesWithoutSource = supplier;
+  }
+
+  /** Sets the supplier of the zones with {@link FaultCause#NO_CONNECTIONS}. It must not block. */
+  public void reportZonesWithoutConnections(Supplier<Set<String>> supplier) {
+    zonesWithoutConnections = supplier;
   }
 
   /** Calls all detectors. Called periodically, on one thread. */
@@ -112,6 +118,7 @@ public final class NodeFaults {
         .addAllFaults(present.values())
         .addAllContacts(contacts.get())
         .addAllZonesWithoutSource(zonesWithoutSource.get())
+        .addAllZonesWithoutConnections(zonesWithoutConnections.get())
         .build();
   }
 }

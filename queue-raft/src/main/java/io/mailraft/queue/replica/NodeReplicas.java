@@ -190,7 +190,9 @@ public final class NodeReplicas implements AutoCloseable {
                                 groups.getFirst().view(), webhooks, shard, shards.size())),
             traffic,
             shards::size,
-            reports::reachesNoReceivers,
+            node ->
+                reports.unreachedZones(
+                    node, document.get().orElse(ClusterDocumentSettings.NONE).zones().keySet()),
             parentTasks);
     members = members(settings);
     diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);

@@ -13,9 +13,10 @@ import io.mailraft.queue.traffic.TrafficHistory;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -25,7 +26,7 @@ import java.util.stream.IntStream;
  * @param unread returns the events of a shard that webhooks still need
  * @param traffic counts the results of deliveries
  * @param number returns the number of shards, which share the space for timelines and lanes
- * @param reachesNoReceivers returns whether the node with a name reports such a fault
+ * @param unreachedZones returns the zones whose receivers the node with a name does not reach
  * @param tasks runs the tasks of the leaders
  */
 public record ShardFactory(
@@ -36,7 +37,7 @@ public record ShardFactory(
     IntFunction<Optional<UnreadEvents>> unread,
     TrafficHistory traffic,
     IntSupplier number,
-    Predicate<String> reachesNoReceivers,
+    Function<String, Set<String>> unreachedZones,
     PeriodicTasks tasks) {
   private static final String GROUP = "shard-";
 
@@ -51,7 +52,7 @@ public record ShardFactory(
         shard -> Optional.empty(),
         new TrafficHistory(),
         () -> 1,
-        node -> false,
+        node -> Set.of(),
         new PeriodicTasks());
   }
 
@@ -72,7 +73,7 @@ public record ShardFactory(
             () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
             () -> unread.apply(shard),
             () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt(),
-            reachesNoReceivers),
+            unreachedZones),
         clock,
         control,
         traffic,

@@ -22,7 +22,6 @@ import io.mailraft.queue.store.ReadView;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +43,8 @@ import java.util.function.Supplier;
  * number of claims; this number includes the claims that it holds. The scheduler only proposes
  * claims. Apply verifies each of them against the state (I4), and events report the result.
  *
- * <p>A sick node gets only claims of zones that no other node serves (I14). A retry goes to another
- * node than the last attempt if one has room.
+ * <p>A node gets no claims of a zone in which it is sick, if another node serves it (I14). A retry
+ * goes to another node than the last attempt if one has room.
  *
  * <p><b>Cost.</b> Each lane has a cursor. Every queued delivery before the cursor is already
  * proposed, so a scan starts where the previous one ended and skips the tombstones of claimed rows.
@@ -87,8 +86,6 @@ final class ClaimScheduler implements ShardEvents {
 
   /** Node of the last attempt of queued retries, the oldest entry first. */
   private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
-
-  private Set<Integer> sickNodes = Set.of();
 
   /** Number of deliveries to read next while an account is suspended. */
   private int skipRows = 1;
@@ -167,11 +164,13 @@ final class ClaimScheduler implements ShardEvents {
     wake.run();
   }
 
-  /** Sets the nodes that cannot reach receivers. Called periodically. */
-  void followSickNodes(Set<Integer> sick) {
+  /** Sets for each node the zones whose receivers it does not reach. Called periodically. */
+  void followSickNodes(Map<Integer, Set<String>> unreachedZones) {
     lock.lock();
     try {
-      sickNodes = Set.copyOf(sick);
+      if (nodes.avoidInZones(unreachedZones)) {
+        rotation.unparkAll();
+      }
       updateAvoidedNodes();
     } finally {
       lock.unlock();
@@ -180,9 +179,7 @@ final class ClaimScheduler implements ShardEvents {
   }
 
   private void updateAvoidedNodes() {
-    Set<Integer> avoided = new HashSet<>(sickNodes);
-    avoided.addAll(reassignments.overflowingNodes());
-    if (nodes.avoid(avoided)) {
+    if (nodes.avoid(reassignments.overflowingNodes())) {
       rotation.unparkAll();
     }
   }

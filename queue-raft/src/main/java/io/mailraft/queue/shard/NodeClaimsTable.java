@@ -23,6 +23,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   private final Map<Integer, NodeClaims> nodeClaims = new HashMap<>();
   private final Map<Integer, ShardStateMachine.Fence> fences = new HashMap<>();
   private Set<Integer> avoided = Set.of();
+  private Map<Integer, Set<String>> avoidedZones = Map.of();
 
   /**
    * @param self number of this node, which is preferred among equal nodes because its replica
@@ -78,11 +79,23 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     return changed;
   }
 
+  /** Like {@link #avoid}, but only for some zones of each node. */
+  boolean avoidInZones(Map<Integer, Set<String>> next) {
+    boolean changed = !next.equals(avoidedZones);
+    avoidedZones = Map.copyOf(next);
+    return changed;
+  }
+
+  private boolean isAvoided(int node, Lane lane) {
+    return avoided.contains(node)
+        || avoidedZones.getOrDefault(node, Set.of()).contains(lane.zone());
+  }
+
   @Override
   public boolean isPassedOver(int node, Lane lane) {
-    return avoided.contains(node)
+    return isAvoided(node, lane)
         && nodeClaims.entrySet().stream()
-            .anyMatch(other -> !avoided.contains(other.getKey()) && serves(other, lane));
+            .anyMatch(other -> !isAvoided(other.getKey(), lane) && serves(other, lane));
   }
 
   private boolean serves(Map.Entry<Integer, NodeClaims> node, Lane lane) {

@@ -396,9 +396,11 @@ final class ShardLeader implements AutoCloseable {
     scheduler.followSuspensions(this::queuedLanes);
     scheduler.followSickNodes(
         control.get().nodes().values().stream()
-            .filter(node -> settings.reachesNoReceivers().test(node.name()))
-            .map(NodeRecord::number)
-            .collect(Collectors.toSet()));
+            .collect(
+                Collectors.toMap(
+                    NodeRecord::number,
+                    node -> settings.unreachedZones().apply(node.name()),
+                    (one, _) -> one)));
     releaseDue();
     reroute();
   }

@@ -2,8 +2,9 @@ package io.mailraft.queue.shard;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -18,8 +19,7 @@ import java.util.function.Supplier;
  *     read the cluster document
  * @param unread returns the events that a reader of the event stream still needs
  * @param laneBytesMax returns the heap for the lanes with queued or claimed deliveries
- * @param reachesNoReceivers returns whether the node with a name reports that it cannot reach
- *     receivers
+ * @param unreachedZones returns the zones whose receivers the node with a name does not reach
  */
 public record ShardSettings(
     Duration rememberEnded,
@@ -29,7 +29,7 @@ public record ShardSettings(
     Supplier<Optional<ExpirySettings>> expiry,
     Supplier<Optional<UnreadEvents>> unread,
     LongSupplier laneBytesMax,
-    Predicate<String> reachesNoReceivers) {
+    Function<String, Set<String>> unreachedZones) {
 
   /** Settings of a shard without readers of the event stream and without a limit of lanes. */
   public ShardSettings(
@@ -46,6 +46,6 @@ public record ShardSettings(
         expiry,
         Optional::empty,
         () -> Long.MAX_VALUE,
-        node -> false);
+        node -> Set.of());
   }
 }

@@ -53,6 +53,20 @@ class HealthReportsTest {
   }
 
   @Test
+  void failed_connections_count_for_their_zone_and_failed_lookups_for_all() {
+    Set<String> zones = Set.of("bulk", "partner");
+    faults.watch(FaultCause.NO_CONNECTIONS, () -> Optional.of("refused"));
+    faults.reportZonesWithoutConnections(() -> Set.of("partner"));
+    exchange();
+    assertThat(reports.unreachedZones("n2", zones)).containsExactly("partner");
+    assertThat(reports.unreachedZones("n3", zones)).isEmpty();
+
+    faults.watch(FaultCause.NO_DNS, () -> Optional.of("silent"));
+    exchange();
+    assertThat(reports.unreachedZones("n2", zones)).isEqualTo(zones);
+  }
+
+  @Test
   void a_fault_keeps_its_start_while_its_detail_changes_and_ends_with_its_cause() {
     exchange();
     millis.set(2000);

@@ -28,6 +28,7 @@ import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +63,7 @@ class HistoryRetentionTest {
             Optional::empty,
             unread,
             () -> Long.MAX_VALUE,
-            node -> false));
+            node -> Set.of()));
   }
 
   private void apply(Record.Builder record) {

@@ -313,22 +313,31 @@ class RedirectTest {
   void i14_a_sick_node_gets_only_mail_that_no_other_node_can_send() {
     attach(ONE, 5);
     attach(TWO, 1);
-    scheduler.followSickNodes(Set.of(ONE));
+    scheduler.followSickNodes(Map.of(ONE, Set.of("default")));
     MessageId first = store();
     MessageId second = store();
     assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
 
-    scheduler.followSickNodes(Set.of());
+    scheduler.followSickNodes(Map.of());
     assertThat(claimOnce()).as("recovered").isEqualTo(Map.of(ONE, List.of(second)));
 
-    scheduler.followSickNodes(Set.of(ONE, TWO));
+    scheduler.followSickNodes(Map.of(ONE, Set.of("default"), TWO, Set.of("default")));
     MessageId third = store();
     assertThat(claimOnce()).as("all are sick").isEqualTo(Map.of(ONE, List.of(third)));
 
-    scheduler.followSickNodes(Set.of(ONE));
+    scheduler.followSickNodes(Map.of(ONE, Set.of("default")));
     attach(TWO, 0);
     MessageId fourth = store();
     assertThat(claimOnce()).as("only node of the zone").isEqualTo(Map.of(ONE, List.of(fourth)));
+  }
+
+  @Test
+  void a_node_that_is_sick_in_another_zone_gets_mail() {
+    attach(ONE, 5);
+    attach(TWO, 1);
+    scheduler.followSickNodes(Map.of(ONE, Set.of("partner")));
+    MessageId first = store();
+    assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
   }
 
   @Test
@@ -336,7 +345,7 @@ class RedirectTest {
     MessageId first = store();
     attach(ONE, 5);
     attach(TWO, 5);
-    scheduler.followSickNodes(Set.of(TWO));
+    scheduler.followSickNodes(Map.of(TWO, Set.of("default")));
     claimOnce();
     giveBack(first, SOURCE);
     assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
