@@ -64,7 +64,7 @@ public final class ClusterClock implements InstantSource {
    * Sets the members. Called periodically.
    *
    * @param otherMembers all members except this node
-   * @param activeMembers number of members that neither join nor leave
+   * @param activeMembers number of members that neither join nor leave; this node always counts
    */
   public synchronized void setMembers(Set<String> otherMembers, int activeMembers) {
     others = Set.copyOf(otherMembers);

@@ -639,7 +639,10 @@ public final class NodeReplicas implements AutoCloseable {
     MemberList list = members.list();
     Set<String> others = new HashSet<>(list.addresses().keySet());
     others.remove(self);
-    clock.setMembers(others, list.names(Member.State.ACTIVE).size());
+    // This node always votes. If it joins a cluster of one, it must not be a majority alone.
+    Set<String> voters = new HashSet<>(list.names(Member.State.ACTIVE));
+    voters.add(self);
+    clock.setMembers(others, voters.size());
   }
 
   /** Waits until this node knows the time of the cluster, or is closed. */
