@@ -6,36 +6,40 @@ import java.util.Locale;
 /** Reason why a running node is sick. Each one has a row in {@code docs/operate/sick-nodes.md}. */
 public enum FaultCause {
   NO_CONNECTIONS(
-      "check the firewall, the routes and the source addresses of that machine", Handover.NOTHING),
+      "check the firewall, the routes and the source addresses of that machine",
+      TransferredWork.NOTHING),
   NO_DNS(
-      "check the name servers of that machine (dns.servers), and its firewall", Handover.NOTHING),
+      "check the name servers of that machine (dns.servers), and its firewall",
+      TransferredWork.NOTHING),
   LINK_CUT(
       "check the network and the firewalls between the Raft ports of these nodes",
-      Handover.ALL_LEADERSHIP),
+      TransferredWork.ALL_LEADERSHIP),
   ADDRESS_MISSING(
-      "add the address to the machine, or remove it from node.addresses", Handover.NOTHING),
+      "add the address to the machine, or remove it from node.addresses", TransferredWork.NOTHING),
   ADDRESS_DUPLICATE(
       "remove the address from one machine; with keepalived, check that VRRP passes between them",
-      Handover.NOTHING),
-  STALLED("read the log of the node, and restart it", Handover.ALL_WORK),
+      TransferredWork.NOTHING),
+  STALLED("read the log of the node, and restart it", TransferredWork.ALL_WORK),
   PROXY_FAILED(
-      "repair the proxy, or the network or login between the node and the proxy", Handover.NOTHING),
-  DISK_HUNG("check the disk or volume of the data directory there", Handover.ALL_WORK),
-  DISK_SLOW("stop other programs that use the disk there, or replace the disk", Handover.ALL_WORK),
-  DISK_FULL("free disk space there, or lower queue.minFreeBytes", Handover.LEADERSHIP),
+      "repair the proxy, or the network or login between the node and the proxy",
+      TransferredWork.NOTHING),
+  DISK_HUNG("check the disk or volume of the data directory there", TransferredWork.ALL_WORK),
+  DISK_SLOW(
+      "stop other programs that use the disk there, or replace the disk", TransferredWork.ALL_WORK),
+  DISK_FULL("free disk space there, or lower queue.minFreeBytes", TransferredWork.LEADERSHIP),
   WRONG_CLOCK(
       "synchronize the clock of that machine, for example with timedatectl set-ntp true",
-      Handover.NOTHING);
+      TransferredWork.NOTHING);
 
   private final String remedy;
-  private final Handover handover;
+  private final TransferredWork work;
 
   /**
-   * @param handover work that a node with this fault leaves to other nodes
+   * @param work what a node with this fault leaves to other nodes
    */
-  FaultCause(String remedy, Handover handover) {
+  FaultCause(String remedy, TransferredWork work) {
     this.remedy = remedy;
-    this.handover = handover;
+    this.work = work;
   }
 
   /** Returns the name in the API, in logs and in metrics, like {@code disk-full}. */
@@ -48,8 +52,8 @@ public enum FaultCause {
     return remedy;
   }
 
-  Handover handover() {
-    return handover;
+  TransferredWork transferredWork() {
+    return work;
   }
 
   /** Returns whether a report has a fault with this cause. */

@@ -108,8 +108,8 @@ public final class NodeFaults {
   }
 
   /** Returns the work that this node leaves to other nodes, as of the last check. */
-  public Handover handover() {
-    return Handover.of(present.keySet().stream());
+  public TransferredWork transferredWork() {
+    return TransferredWork.of(present.keySet().stream());
   }
 
   /** Returns the report for other nodes. */

@@ -3,9 +3,9 @@ package io.mailraft.queue.replica;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
+import io.mailraft.queue.health.TransferredWork;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.host.RaftHost;
 import java.time.Duration;
@@ -97,8 +97,8 @@ final class LeadershipPlacement {
     PARTLY_CONNECTED,
     UNFIT;
 
-    static Rank of(Handover handover, boolean drains) {
-      return switch (handover) {
+    static Rank of(TransferredWork work, boolean drains) {
+      return switch (work) {
         case NOTHING -> drains ? DRAINING : HEALTHY;
         case LEADERSHIP -> drains ? DRAINING : SICK;
         case ALL_LEADERSHIP -> PARTLY_CONNECTED;
@@ -129,7 +129,7 @@ final class LeadershipPlacement {
   /** Called once per {@link #INTERVAL}. Does not block. */
   void review() {
     ClusterState state = control.current();
-    Rank own = Rank.of(faults.handover(), state.drains().containsKey(self));
+    Rank own = Rank.of(faults.transferredWork(), state.drains().containsKey(self));
     // An unfit leader of the control group can be the reason why no node has a lease.
     Map<String, Rank> ranks = ranksOfOthers(state, own != Rank.UNFIT);
     List<Optional<String>> leaders = groups.stream().map(RaftGroupHandle::leader).toList();
@@ -171,7 +171,8 @@ final class LeadershipPlacement {
         boolean drains = state.drains().containsKey(node.name());
         reports
             .of(node.name())
-            .ifPresent(report -> ranks.put(node.name(), Rank.of(Handover.of(report), drains)));
+            .ifPresent(
+                report -> ranks.put(node.name(), Rank.of(TransferredWork.of(report), drains)));
       }
     }
     return ranks;

@@ -24,10 +24,10 @@ import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.health.ClusterClock;
 import io.mailraft.queue.health.CutLinks;
 import io.mailraft.queue.health.FaultCause;
-import io.mailraft.queue.health.Handover;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.health.SharedSettings;
+import io.mailraft.queue.health.TransferredWork;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.peer.PeerClient;
@@ -617,7 +617,7 @@ public final class NodeReplicas implements AutoCloseable {
         () -> {
           faults.check();
           boolean lacksSpace = diskHealth.leavesClaims(control.current(), document.get());
-          pauseLease.accept(lacksSpace || faults.handover() == Handover.ALL_WORK);
+          pauseLease.accept(lacksSpace || faults.transferredWork() == TransferredWork.ALL_WORK);
         });
     upkeep.every("health-reports", HealthReports.INTERVAL, this::refreshReports);
     upkeep.every("format-upgrade", Duration.ofSeconds(1), upgrade::raise);

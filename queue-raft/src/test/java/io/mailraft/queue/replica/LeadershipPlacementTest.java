@@ -2,7 +2,7 @@ package io.mailraft.queue.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.queue.health.Handover;
+import io.mailraft.queue.health.TransferredWork;
 import io.mailraft.queue.replica.LeadershipPlacement.Rank;
 import io.mailraft.queue.replica.LeadershipPlacement.Transfer;
 import java.util.List;
@@ -77,7 +77,7 @@ class LeadershipPlacementTest {
 
   @Test
   void i14_with_a_cut_link_the_node_that_reaches_all_leads_even_if_it_drains() {
-    Rank cut = Rank.of(Handover.ALL_LEADERSHIP, false);
+    Rank cut = Rank.of(TransferredWork.ALL_LEADERSHIP, false);
     assertThat(leaving(cut, cut, Rank.DRAINING)).containsExactly(new Transfer(0, List.of("n3")));
     assertThat(leaving(Rank.DRAINING, cut, cut)).isEmpty();
   }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
  * so a deferred delivery would not arrive before the test ends.
  */
 @Tag("long")
-class WayOutTest {
+class BlockedNodeTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final int MESSAGES = 12;
 

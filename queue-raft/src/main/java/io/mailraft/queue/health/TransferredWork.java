@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** Work that a node leaves to other nodes while it has a fault. Later constants include more. */
-public enum Handover {
+public enum TransferredWork {
   NOTHING,
 
   /** The node leads no group that a node without such a fault can lead. */
@@ -19,11 +19,11 @@ public enum Handover {
   ALL_WORK;
 
   /** Returns the most that a fault in a report requires. */
-  public static Handover of(HealthReport report) {
+  public static TransferredWork of(HealthReport report) {
     return of(Arrays.stream(FaultCause.values()).filter(cause -> cause.isIn(report)));
   }
 
-  static Handover of(Stream<FaultCause> causes) {
-    return causes.map(FaultCause::handover).max(Comparator.naturalOrder()).orElse(NOTHING);
+  static TransferredWork of(Stream<FaultCause> causes) {
+    return causes.map(FaultCause::transferredWork).max(Comparator.naturalOrder()).orElse(NOTHING);
   }
 }
