@@ -19,8 +19,8 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} accepts no mail"
-          description: The node has no majority, a nearly full, slow or hung disk, or a replica that is far behind. Clients get a temporary error and try again.
+          summary: "{{ $labels.instance }} is not ready"
+          description: The node has no majority, a nearly full, slow or hung disk, or a replica that is far behind. Clients get a temporary error and try again, unless the node only drains or has a slow disk.
           remedy: Ask the node for the reason with "curl http://NODE:8080/readyz" or "mailraft status". Do not restart it because of this alert.
           runbook: docs/operate/alerts/not-ready.md
 
@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is sick: {{ $labels.cause }}"
           description: The node runs, but cannot do a part of its work. While only a minority is sick, the other nodes do that work.
-          remedy: "\"mailraft status\" shows what the node has observed, and what to do. The node takes its work back by itself."
+          remedy: "\"mailraft status\" shows what the node has observed, and the runbook has the remedy for each cause. The node takes its work back by itself."
           runbook: docs/operate/alerts/node-sick.md
 
       - alert: MailraftNoLeader
@@ -50,7 +50,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Shards without a majority: {{ $value }}"
-          description: Most replicas of a shard are down, so its mail waits. The other shards accept and deliver mail.
+          description: Most replicas of a shard are down, so its mail waits. Other shards, if there are any, accept and deliver mail.
           remedy: Run "mailraft status", and start the nodes that it names. If their disks are lost, run "mailraft shards --recover SHARD".
           runbook: docs/operate/alerts/shard-out.md
 

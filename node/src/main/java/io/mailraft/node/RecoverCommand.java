@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     name = "recover",
     customSynopsis = "mailraft node recover [--without NAMES [--suspend]] [-d DIR | -c FILE]",
     description =
-        "Continues a cluster whose other nodes are lost, with the data of this stopped node. Without --without, only shows how new this data is. Use it if a majority of the disks is lost. Otherwise, \"mailraft node rejoin\" repairs a node.",
+        "Continues a cluster whose other nodes are lost, with the data of this stopped node. Without --without, only shows how new this data is. Use it if a majority of the disks is lost. Otherwise, \"mailraft node rejoin\" repairs a node, and \"mailraft shards --recover\" a shard.",
     footer =
         "Exit status: 0 if the data was shown or the node can be started, 2 for a wrong command line, 74 if other nodes run, or a file or disk cannot be used, 78 for invalid settings.")
 final class RecoverCommand extends LocalCommand {

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       "admin 127.0.0.1:9090, Raft 127.0.0.1:7100, data in ./data.",
       "The files conf.d/*.yaml beside the settings file and the environment variables MAILRAFT_CONFIG_* are merged into the settings, in this order.",
       "If root starts the node, it runs as node.user.",
-      "Exit status: 0 after an orderly stop, 2 for a wrong command line, 3 if memory ran out, 70 after an internal error, 74 if a file, disk or port cannot be used, 78 for invalid settings."
+      "Exit status: 0 after an orderly stop, 2 for a wrong command line, 3 if memory ran out, 70 after an internal error, 74 if a file, disk or port cannot be used, 78 for invalid settings, or if a node of a cluster lacks its data directory."
     })
 final class StartCommand extends LocalCommand {
   private static final Logger LOG = LoggerFactory.getLogger(StartCommand.class);

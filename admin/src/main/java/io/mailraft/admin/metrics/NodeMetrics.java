@@ -79,7 +79,7 @@ public final class NodeMetrics {
         .description("open deliveries of zones that no live node can deliver for")
         .register(registry);
     Gauge.builder("mailraft.automatic.actions", queue, q -> q.actions().active().size())
-        .description("automatic actions for receivers that refuse mail")
+        .description("automatic actions for refusals and outages")
         .register(registry);
     Gauge.builder("mailraft.zones.suspended", queue, q -> q.cluster().targets().zones().size())
         .description("zones that an operator has suspended")

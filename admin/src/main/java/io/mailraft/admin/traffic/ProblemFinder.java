@@ -146,7 +146,10 @@ final class ProblemFinder {
                   unreachable.isEmpty()
                       ? "an election is in progress"
                       : "not reachable: " + String.join(", ", unreachable),
-                  "start the missing nodes; a majority must be running")
+                  "start the missing nodes; a majority must be running"
+                      + (groups.getFirst().leader().isEmpty()
+                          ? ""
+                          : ". If the disks of a shard are lost, run \"mailraft shards --recover SHARD\""))
               .build());
     }
   }

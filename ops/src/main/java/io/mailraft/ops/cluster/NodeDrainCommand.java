@@ -58,7 +58,7 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
       defaultValue = "5m",
       description =
           "Time after which the command ends while the drain continues (default: ${DEFAULT-VALUE});"
-              + " 0s: do not wait.")
+              + " 0s: do not wait; the exit status is then 1 unless the node can be stopped already.")
   private String wait = "5m";
 
   @Mixin private AuthorOptions options = new AuthorOptions();

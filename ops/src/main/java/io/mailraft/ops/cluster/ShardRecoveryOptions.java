@@ -28,7 +28,7 @@ final class ShardRecoveryOptions {
       names = "--recover",
       paramLabel = "SHARD",
       description =
-          "Continues a shard whose majority is lost for ever, like shard-0, with its newest remaining replica. Shows what can be lost, and asks for a confirmation.")
+          "Continues a shard whose majority is lost permanently, like shard-0, with its newest remaining replica. Shows what can be lost, and asks for a confirmation.")
   private String recovered = "";
 
   @Option(
@@ -118,6 +118,8 @@ final class ShardRecoveryOptions {
       out.println("No replica is left, so the shard would continue empty.");
       out.println("LOST: all its mail " + ids + ", with timelines and idempotency keys.");
       out.println("Senders get no notification.");
+      out.println(
+          "If an earlier --recover has not ended, its node can still have the mail: read its log first.");
     } else {
       out.println(
           "It would continue with the replica of "
