@@ -11,6 +11,7 @@ import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -97,12 +98,21 @@ final class DiskHealth {
   /** Writes as a commit does: it overwrites a part of a file, and syncs only the data. */
   private void probe() throws IOException {
     latency.onWriteStarted();
-    try (FileChannel file =
-        FileChannel.open(probeFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+    try (FileChannel file = openProbeFile()) {
       file.write(ByteBuffer.allocate(Long.BYTES).putLong(System.nanoTime()).flip(), 0);
       file.force(false);
     }
     latency.onWritten();
+  }
+
+  private FileChannel openProbeFile() throws IOException {
+    try {
+      return FileChannel.open(probeFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      // The disk does not hang. For example, clients can use up the file descriptors.
+      latency.onWritten();
+      throw e;
+    }
   }
 
   private void sample() {
@@ -152,8 +162,11 @@ final class DiskHealth {
 
   /** Returns why a shard that this node leads must store no mail; empty if it may. */
   Optional<String> lackOfSpace(String group) {
+    // A node that joins is not yet a part of the majority.
+    Set<String> joining = members.list().names(Member.State.JOINING);
     List<String> replicas =
         members.addresses().keySet().stream()
+            .filter(node -> node.equals(self) || !joining.contains(node))
             .filter(node -> members.list().hasReplica(node, group))
             .toList();
     return lackOfSpace(
