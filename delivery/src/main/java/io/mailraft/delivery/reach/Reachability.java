@@ -35,7 +35,7 @@ public final class Reachability {
   /** Called when an attempt got no answer, which may be a fault of this node. */
   public void suspect(String zone, String receiver, SmtpReply reason, long nowNanos) {
     if (NoAnswer.isOfDns(reason)) {
-      resolver.onFailure(nowNanos);
+      resolver.onFailure(receiver, nowNanos);
     } else {
       connections.onFailure(zone, receiver, reason.text(), nowNanos);
     }

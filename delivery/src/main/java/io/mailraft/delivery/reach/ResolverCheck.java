@@ -22,6 +22,7 @@ public final class ResolverCheck {
   /** Time of the first failure since the last answer. */
   private volatile Optional<Long> failedNanos = Optional.empty();
 
+  private volatile String failedName = ".";
   private volatile Optional<String> fault = Optional.empty();
 
   // Used only by check().
@@ -33,7 +34,9 @@ public final class ResolverCheck {
     this.dns = dns;
   }
 
-  void onFailure(long nowNanos) {
+  /** Called when a lookup for a domain or a host has failed. */
+  void onFailure(String name, long nowNanos) {
+    failedName = name;
     if (failedNanos.isEmpty()) {
       failedNanos = Optional.of(nowNanos);
     }
@@ -57,6 +60,10 @@ public final class ResolverCheck {
       test = Optional.empty();
       failedRounds = 0;
     } else if (test.isEmpty() && (failedRounds == 0 || nowNanos - nextRoundNanos >= 0)) {
+      if (fault.isPresent()) {
+        // Some name servers refuse the root zone, and a sick node has no mail with other lookups.
+        var _ = dns.lookupAgain(failedName, Type.MX);
+      }
       CompletableFuture<DnsResolver.Answer> root = dns.lookupAgain(".", Type.NS);
       test =
           Optional.of(

@@ -42,11 +42,20 @@ class ResolverCheckTest {
 
   @Test
   void i14_a_node_is_sick_while_all_lookups_fail() throws Exception {
-    server.servfail(".");
-    check.onFailure(System.nanoTime());
+    server.servfail(".").servfail("example.org");
+    check.onFailure("example.org", System.nanoTime());
     Await.until(TIMEOUT, "sick", this::isSickAfterNextCheck);
     assertThat(check.fault().orElseThrow()).contains("127.0.0.1", "SERVFAIL");
     server.forget(".");
+    Await.until(TIMEOUT, "recovered", () -> !isSickAfterNextCheck());
+  }
+
+  @Test
+  void a_node_recovers_although_its_name_server_never_answers_for_the_root_zone() throws Exception {
+    server.servfail(".").servfail("example.org");
+    check.onFailure("example.org", System.nanoTime());
+    Await.until(TIMEOUT, "sick", this::isSickAfterNextCheck);
+    server.forget("example.org");
     Await.until(TIMEOUT, "recovered", () -> !isSickAfterNextCheck());
   }
 
@@ -55,7 +64,7 @@ class ResolverCheckTest {
     server.servfail(".").mx("example.net", 10, "mx.example.net");
     dns.lookup("example.net", Type.MX).join();
     long failedNanos = System.nanoTime();
-    check.onFailure(failedNanos);
+    check.onFailure("example.org", failedNanos);
     assertThat(isSickAfterNextCheck()).isFalse();
     Await.until(
         TIMEOUT, "tested", () -> dns.lastAnswered().orElseThrow().nanos() - failedNanos > 0);
