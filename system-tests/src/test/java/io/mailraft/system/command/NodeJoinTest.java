@@ -221,7 +221,9 @@ class NodeJoinTest {
       clock.jump(Duration.ofDays(100));
       environment = clock.environment();
       var _ = script("n1", "start");
-      var _ = startNode("n2");
+      var _ = script("n2", "start");
+      // With libfaketime, a start takes several times as long.
+      Await.until(TIMEOUT.multipliedBy(3), "n2 is ready", () -> log("n2").contains(" ready: "));
       assertThat(log("n2")).contains("certificate of this node issued");
     }
   }
