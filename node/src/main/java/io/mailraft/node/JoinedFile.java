@@ -95,6 +95,7 @@ final class JoinedFile {
     }
     String node = node(file.get());
     Path data = config.node().dataDir();
+    // A queue without a certificate is not enough: an older one can lie below the mount point.
     // A joined node that has lost only the settings from its cluster has the default name.
     if (Files.isReadable(MembershipFile.in(data))
         || (hasClusterData(config) && node.equals(config.node().id()))) {
@@ -106,7 +107,7 @@ final class JoinedFile {
         - If the data directory is on another disk, mount it.
         - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join --replace %s".
         - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then join without --replace.
-        - To start a new cluster, as for a restore, delete %s."""
+        - To start a new cluster, as for a restore, or if you have removed cluster.tls from a single node, delete %s."""
             .formatted(node, data.toAbsolutePath(), node, file.get()));
   }
 }

@@ -85,6 +85,7 @@ class KeyRotationTest {
   private void restartWithoutOwnCertificate() throws Exception {
     n1.stop(ClusterRun.TIMEOUT);
     removeOwnCertificate(n1);
+    Files.deleteIfExists(Path.of(n1.configFile() + ".joined"));
     n1.start();
     cluster.awaitReady(n1, ClusterRun.TIMEOUT);
   }
