@@ -7,6 +7,7 @@ import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryReport;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
@@ -116,6 +117,11 @@ class FullDiskTest {
         run.awaitProgress(100);
         run.deliveryLedger.pathFault(target.id());
         disks.of(target).free();
+        // After a failed write, the process needs some seconds to stop.
+        Await.until(
+            ClusterRun.TIMEOUT,
+            "the node is ready or has exited",
+            () -> !target.isAlive() || run.cluster.httpStatus(target, "/readyz") == 200);
         if (!target.isAlive()) {
           System.err.println(target.id() + " had exited");
         }
