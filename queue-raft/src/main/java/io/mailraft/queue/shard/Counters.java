@@ -71,12 +71,6 @@ final class Counters {
           case DEFERRED -> new DeliveryCounts(0, 0, change, 0);
           case HELD -> new DeliveryCounts(0, 0, 0, change);
         };
-    zones.compute(
-        lane.zone(),
-        (_, before) -> {
-          DeliveryCounts after = before == null ? one : before.plus(one);
-          return after.equals(DeliveryCounts.ZERO) ? null : after;
-        });
     changed.merge(lane, one, DeliveryCounts::plus);
   }
 
@@ -92,6 +86,7 @@ final class Counters {
 
   /** Writes the rows that changed since the last call. */
   void write(Batch batch) {
+    updateZones();
     for (Map.Entry<Lane, DeliveryCounts> change : changed.entrySet()) {
       Lane lane = change.getKey();
       DeliveryCounts counts = lane(lane, batch).plus(change.getValue());
@@ -118,6 +113,23 @@ final class Counters {
       }
     }
     changed.clear();
+  }
+
+  /**
+   * Changes each zone once per entry. Otherwise, a reader could miss a delivery that has left one
+   * state, and has not entered the next one yet.
+   */
+  private void updateZones() {
+    Map<String, DeliveryCounts> sums = new HashMap<>();
+    changed.forEach((lane, change) -> sums.merge(lane.zone(), change, DeliveryCounts::plus));
+    sums.forEach(
+        (zone, sum) ->
+            zones.compute(
+                zone,
+                (_, before) -> {
+                  DeliveryCounts after = before == null ? sum : before.plus(sum);
+                  return after.equals(DeliveryCounts.ZERO) ? null : after;
+                }));
   }
 
   /** Returns the numbers of a lane. Reads its row unless the lane is active. */
