@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Adapter between delivery and the health reports, by which nodes know whom the others reach. */
+/** Adapter between delivery and the health reports, which list the receivers of each node. */
 public final class ReachabilityAdapter implements OtherNodes {
   private final String self;
   private final Queue queue;

@@ -23,7 +23,7 @@ final class BoundedAppender extends AsyncAppender {
   private final Duration waitMax;
   private final Map<ILoggingEvent, CountDownLatch> awaited = new ConcurrentHashMap<>();
 
-  /** Whether a thread has waited in vain. No thread waits again until the queue is empty. */
+  /** Whether a wait has timed out. No thread waits again until the queue is empty. */
   private volatile boolean isBehind;
 
   /**

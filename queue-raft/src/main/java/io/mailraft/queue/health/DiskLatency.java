@@ -100,7 +100,7 @@ public final class DiskLatency {
     finding = Optional.of(new Finding(cause, detail));
   }
 
-  /** A handover is of use only if the other nodes can commit quickly without this one. */
+  /** Moving the work helps only if the other nodes can commit quickly without this one. */
   private static boolean isSlowerThanMajority(int wait, int members, List<HealthReport> others) {
     return wait >= SLOW_PERCENT
         && others.stream()

@@ -141,7 +141,7 @@ public final class ShardRecovery {
   private Map<String, ReplicaStatus> ask(int shard, String group, ReplicaPlacement.Nodes nodes)
       throws QueueException, InterruptedException {
     Set<String> asked = new TreeSet<>(nodes.complete());
-    asked.addAll(nodes.copying()); // They can vote before the list says so.
+    asked.addAll(nodes.copying()); // They can already be voters in Raft.
     Map<String, CompletableFuture<ReplicaStatus>> calls = new TreeMap<>();
     asked.forEach(
         node ->
