@@ -168,7 +168,7 @@ final class ClaimScheduler implements ShardEvents {
   void followSickNodes(Map<Integer, Set<String>> unreachedZones) {
     lock.lock();
     try {
-      if (nodes.avoidInZones(unreachedZones)) {
+      if (nodes.setUnreachedZones(unreachedZones)) {
         rotation.unparkAll();
       }
       updateAvoidedNodes();
@@ -179,7 +179,7 @@ final class ClaimScheduler implements ShardEvents {
   }
 
   private void updateAvoidedNodes() {
-    if (nodes.avoid(reassignments.overflowingNodes())) {
+    if (nodes.setOverflowingZones(reassignments.overflowingZones())) {
       rotation.unparkAll();
     }
   }

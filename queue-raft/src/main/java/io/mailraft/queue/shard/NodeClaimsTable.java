@@ -22,8 +22,8 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   private final int self;
   private final Map<Integer, NodeClaims> nodeClaims = new HashMap<>();
   private final Map<Integer, ShardStateMachine.Fence> fences = new HashMap<>();
-  private Set<Integer> avoided = Set.of();
-  private Map<Integer, Set<String>> avoidedZones = Map.of();
+  private Map<Integer, Set<String>> overflowingZones = Map.of();
+  private Map<Integer, Set<String>> unreachedZones = Map.of();
 
   /**
    * @param self number of this node, which is preferred among equal nodes because its replica
@@ -70,25 +70,25 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   }
 
   /**
-   * Sets the nodes that get only claims of zones which no other node serves. Returns whether they
-   * have changed.
+   * Sets for each node the zones whose receivers it does not reach. It gets claims of such a zone
+   * only if no other node serves it. Returns whether the zones have changed.
    */
-  boolean avoid(Set<Integer> next) {
-    boolean changed = !next.equals(avoided);
-    avoided = Set.copyOf(next);
+  boolean setUnreachedZones(Map<Integer, Set<String>> next) {
+    boolean changed = !next.equals(unreachedZones);
+    unreachedZones = Map.copyOf(next);
     return changed;
   }
 
-  /** Like {@link #avoid}, but only for some zones of each node. */
-  boolean avoidInZones(Map<Integer, Set<String>> next) {
-    boolean changed = !next.equals(avoidedZones);
-    avoidedZones = Map.copyOf(next);
+  /** Like {@link #setUnreachedZones}, for {@link Reassignments#overflowingZones}. */
+  boolean setOverflowingZones(Map<Integer, Set<String>> next) {
+    boolean changed = !next.equals(overflowingZones);
+    overflowingZones = Map.copyOf(next);
     return changed;
   }
 
   private boolean isAvoided(int node, Lane lane) {
-    return avoided.contains(node)
-        || avoidedZones.getOrDefault(node, Set.of()).contains(lane.zone());
+    return overflowingZones.getOrDefault(node, Set.of()).contains(lane.zone())
+        || unreachedZones.getOrDefault(node, Set.of()).contains(lane.zone());
   }
 
   @Override

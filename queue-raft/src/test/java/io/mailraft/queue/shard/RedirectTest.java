@@ -97,6 +97,10 @@ class RedirectTest {
   }
 
   private MessageId store() {
+    return store("default");
+  }
+
+  private MessageId store(String zone) {
     MessageId id = new MessageId(stem++, 0);
     apply(
         Record.newBuilder()
@@ -108,7 +112,7 @@ class RedirectTest {
                         Recipient.newBuilder()
                             .setSeq(1)
                             .setAddress("a@a.example")
-                            .setZone("default")
+                            .setZone(zone)
                             .setDomain("a.example"))));
     return id;
   }
@@ -307,6 +311,24 @@ class RedirectTest {
           .isLessThanOrEqualTo(Reassignments.HANDOVERS_MAX + 64);
     }
     assertThat(delivered).hasSize(messages);
+  }
+
+  @Test
+  void i14_a_node_with_many_handovers_still_gets_the_mail_of_other_zones() {
+    scheduler.attach(
+        ONE,
+        EPOCH,
+        Map.of("default", 2 * Reassignments.HANDOVERS_MAX, "codes", 5),
+        List.of(),
+        session);
+    IntStream.range(0, Reassignments.HANDOVERS_MAX + 1).forEach(_ -> store());
+    List<MessageId> failed = claimOnce().getOrDefault(ONE, List.of());
+    scheduler.attach(TWO, EPOCH, Map.of("default", 1, "codes", 1), List.of(), session);
+    failed.forEach(id -> handOver(ONE, id, TWO));
+    store();
+    MessageId code = store("codes");
+
+    assertThat(claimOnce().get(ONE)).containsExactly(code);
   }
 
   @Test

@@ -54,8 +54,8 @@ public final class Reassignments {
   private static final int ATTEMPTS_MAX = 5 * MAX;
 
   /**
-   * Number of waiting handovers from which a node is passed over. A node that fails at once would
-   * otherwise move the whole queue here.
+   * Number of waiting handovers from which a node is passed over in their zone. A node that fails
+   * at once would otherwise move the whole queue here.
    */
   public static final int HANDOVERS_MAX = 1_000;
 
@@ -121,8 +121,11 @@ public final class Reassignments {
   private final Map<Integer, LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>>> byNode =
       new HashMap<>();
 
-  /** Number of waiting deliveries by the node that has handed them over. */
-  private final Map<Integer, Integer> handovers = new HashMap<>();
+  /** A node that has handed deliveries of a zone over. */
+  private record Origin(int node, String zone) {}
+
+  /** Number of waiting handovers; without entries for 0. */
+  private final Map<Origin, Integer> handovers = new HashMap<>();
 
   private volatile boolean any;
 
@@ -202,7 +205,7 @@ public final class Reassignments {
             request.source(),
             attempt.handedOverBy,
             nanoClock.getAsLong() + WAIT_NANOS);
-    attempt.handedOverBy.ifPresent(from -> handovers.merge(from, 1, Integer::sum));
+    attempt.handedOverBy.ifPresent(from -> countHandover(from, lane, 1));
     waiting.put(delivery, reassignment);
     byNode
         .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
@@ -224,12 +227,21 @@ public final class Reassignments {
         : nodes.otherNode(lane, attempt.unfit);
   }
 
-  /** Returns the nodes that hand deliveries over faster than other nodes take them. */
-  public Set<Integer> overflowingNodes() {
+  private void countHandover(int from, Lane lane, int change) {
+    handovers.merge(
+        new Origin(from, lane.zone()),
+        change,
+        (count, more) -> count + more == 0 ? null : count + more);
+  }
+
+  /** Returns for each node the zones that it hands over faster than other nodes take them. */
+  public Map<Integer, Set<String>> overflowingZones() {
     return handovers.entrySet().stream()
         .filter(count -> count.getValue() >= HANDOVERS_MAX)
         .map(Map.Entry::getKey)
-        .collect(Collectors.toSet());
+        .collect(
+            Collectors.groupingBy(
+                Origin::node, Collectors.mapping(Origin::zone, Collectors.toSet())));
   }
 
   /** Returns the node that has handed a delivery over in the present attempt, if any. */
@@ -277,7 +289,7 @@ public final class Reassignments {
   public void remove(DeliveryId delivery) {
     Reassignment reassignment = waiting.remove(delivery);
     if (reassignment != null) {
-      reassignment.handedOverBy().ifPresent(from -> handovers.merge(from, -1, Integer::sum));
+      reassignment.handedOverBy().ifPresent(from -> countHandover(from, reassignment.lane(), -1));
       LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes =
           byNode.get(reassignment.node());
       if (lanes != null) {
