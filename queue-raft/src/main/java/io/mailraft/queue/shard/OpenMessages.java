@@ -2,6 +2,7 @@ package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
@@ -17,6 +18,7 @@ import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -53,9 +55,14 @@ public record OpenMessages(Shard shard, ReadView view) {
             .setId(id.toByteString())
             .setEnvelope(envelope(message.getEnvelope()))
             .setBodyBytes(message.getBodyBytes());
+    Map<DeliveryId, DeliveryOperation> pending =
+        new ShardReader(view).pendingOperations(id, 1, message.getRecipients());
     for (int seq = 1; seq <= message.getRecipients(); seq++) {
-      StoredDelivery row = DeliveryTable.find(new DeliveryId(id, seq), view).orElseThrow();
-      record.addRecipients(recipient(seq, message.getEnvelope(), row));
+      DeliveryId delivery = new DeliveryId(id, seq);
+      StoredDelivery row = DeliveryTable.find(delivery, view).orElseThrow();
+      DeliveryOperation operation =
+          pending.getOrDefault(delivery, DeliveryOperation.getDefaultInstance());
+      record.addRecipients(recipient(seq, message.getEnvelope(), after(operation, row)));
     }
     if (record.getRecipientsList().stream().allMatch(recipient -> recipient.getEnded() != 0)) {
       return Optional.empty();
@@ -90,6 +97,18 @@ public record OpenMessages(Shard shard, ReadView view) {
   /** The notification that a message contains is closed. Each recipient has its time of sending. */
   private static Envelope envelope(Envelope envelope) {
     return envelope.toBuilder().clearNotification().clearSendAtMillis().build();
+  }
+
+  /** Returns a delivery as it is after the operation that waits for the end of its claim (I10). */
+  private static StoredDelivery after(DeliveryOperation operation, StoredDelivery row) {
+    return switch (operation.getKind()) {
+      case CANCEL -> row.toBuilder().setState(DeliveryState.END_CANCELLED).build();
+      case BOUNCE -> row.toBuilder().setState(DeliveryState.END_BOUNCED).build();
+      case HOLD ->
+          row.toBuilder().setState(DeliveryState.HELD).setHeldReason(operation.getReason()).build();
+      case MOVE -> row.toBuilder().setZone(operation.getZone()).build();
+      default -> row;
+    };
   }
 
   private static Recipient recipient(int seq, Envelope envelope, StoredDelivery row) {

@@ -1,14 +1,18 @@
 package io.mailraft.queue.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
+import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
+import io.mailraft.queue.Sink;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
@@ -88,6 +92,38 @@ final class BackupRestorerTest {
       assertThat(cluster.queue("n1").verifyState(TestTimeout.MAX))
           .hasSize(9)
           .allMatch(replica -> replica.error().isEmpty());
+    }
+  }
+
+  @Test
+  void i10_a_backup_has_the_operations_that_wait_for_the_end_of_an_attempt() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(first, 1, 1)) {
+      cluster.sink("n1").manner(Sink.Manner.ATTEMPT);
+      Queue queue = cluster.startAll().queue("n1");
+      MessageId id = QueueCluster.submit(queue, QueueCluster.body(1000), 3);
+      QueueCluster.await("three attempts", () -> cluster.held() == 3);
+      queue.operations().apply(new OperationRequest(Operation.CANCEL, "test"), id, 1);
+      queue.operations().apply(new OperationRequest(Operation.HOLD, "test"), id, 2);
+      List<Recipient> saved = new ArrayList<>();
+
+      queue
+          .backup()
+          .write(
+              true,
+              new BackupWriter.Output() {
+                @Override
+                public void begin() {}
+
+                @Override
+                public void add(Record record) {
+                  saved.addAll(record.getStoreMessage().getRecipientsList());
+                }
+              });
+
+      assertThat(saved)
+          .extracting(Recipient::getEnded, Recipient::getHeld)
+          .containsExactly(
+              tuple(DeliveryState.END_CANCELLED_VALUE, ""), tuple(0, "held: test"), tuple(0, ""));
     }
   }
 
