@@ -918,9 +918,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     if (hung.isPresent()) {
       return hung;
     }
-    if (!replicas.shardsForMail().stream()
-        .map(Shard::number)
-        .allMatch(replicas.availability()::isOut)) {
+    if (!replicas.availability().isControlOut()
+        && !replicas.shardsForMail().stream()
+            .map(Shard::number)
+            .allMatch(replicas.availability()::isOut)) {
       return disk.problem();
     }
     List<String> unreachable = replicas.unreachableNodes();

@@ -120,7 +120,11 @@ public final class NodeReplicas implements AutoCloseable {
   private final Map<String, PeerClient> peerClients = new ConcurrentHashMap<>();
   private final CurrentMembers members;
   private final ShardAvailability availability =
-      new ShardAvailability(shardGroups, this::isUnreachable, System::nanoTime);
+      new ShardAvailability(
+          () -> groups.getFirst().leader().isPresent(),
+          shardGroups,
+          this::isUnreachable,
+          System::nanoTime);
   private final QueueTimer timer = new QueueTimer();
   private final PeriodicTasks tasks;
   private final RaftHost host;

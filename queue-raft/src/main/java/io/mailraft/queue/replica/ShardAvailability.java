@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -21,6 +22,9 @@ public final class ShardAvailability {
   /** Longest time without a leader that counts as an election. */
   public static final Duration ELECTION_MAX = Duration.ofSeconds(10);
 
+  private static final int CONTROL = -1;
+
+  private final BooleanSupplier hasControlLeader;
   private final List<RaftGroupHandle> shards;
   private final Predicate<String> isUnreachable;
   private final LongSupplier nanoClock;
@@ -34,7 +38,11 @@ public final class ShardAvailability {
    * @param isUnreachable returns whether another node does not answer
    */
   ShardAvailability(
-      List<RaftGroupHandle> shards, Predicate<String> isUnreachable, LongSupplier nanoClock) {
+      BooleanSupplier hasControlLeader,
+      List<RaftGroupHandle> shards,
+      Predicate<String> isUnreachable,
+      LongSupplier nanoClock) {
+    this.hasControlLeader = hasControlLeader;
     this.shards = shards;
     this.isUnreachable = isUnreachable;
     this.nanoClock = nanoClock;
@@ -42,6 +50,11 @@ public final class ShardAvailability {
 
   /** Called periodically. Does not block. */
   synchronized void watch() {
+    if (hasControlLeader.getAsBoolean()) {
+      leaderlessSinceNanos.remove(CONTROL);
+    } else {
+      leaderlessSinceNanos.putIfAbsent(CONTROL, nanoClock.getAsLong());
+    }
     for (int shard = 0; shard < shards.size(); shard++) {
       if (shards.get(shard).leader().isPresent()) {
         started.add(shard);
@@ -69,6 +82,17 @@ public final class ShardAvailability {
   /** Returns whether a shard has had no leader for {@link #ELECTION_MAX}. */
   public boolean isOut(int shard) {
     return leaderlessFor(shard).compareTo(ELECTION_MAX) >= 0;
+  }
+
+  /**
+   * Returns whether the control group has had no leader for {@link #ELECTION_MAX}. This node may
+   * then be cut off, and the other nodes may recover a shard whose majority is with this node.
+   */
+  public synchronized boolean isControlOut() {
+    Long since = leaderlessSinceNanos.get(CONTROL);
+    return since != null
+        && !hasControlLeader.getAsBoolean()
+        && nanoClock.getAsLong() - since >= ELECTION_MAX.toNanos();
   }
 
   /** Returns the numbers of the shards that are out. */

@@ -74,6 +74,11 @@ public final class UploadFactory {
               + timeout.toMillis()
               + " ms");
     }
+    if (replicas.availability().isControlOut()
+        && replicas.availability().hasLeader(shard.number())) {
+      throw new QueueException(
+          Reason.NO_MAJORITY, "this node is cut off from the majority of the cluster");
+    }
     try {
       return new ReplicatedUpload(
           ids.join().next(shard.number()),

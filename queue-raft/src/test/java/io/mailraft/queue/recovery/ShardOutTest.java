@@ -80,6 +80,24 @@ final class ShardOutTest {
   }
 
   @Test
+  void i14_the_majority_of_a_shard_confirms_no_mail_without_the_majority_of_the_cluster()
+      throws Exception {
+    // Shard 0 is on n1 and n2.
+    try (QueueCluster cluster = new QueueCluster(directory, 5, 2).replicas(2).startAll()) {
+      Queue queue = cluster.queue("n1");
+      List.of("n3", "n4", "n5").forEach(cluster::stop);
+
+      await("refusal", () -> queue.refusalReason().isPresent());
+
+      assertThat(queue.groups().get(1).leader()).isPresent();
+      assertThatThrownBy(queue::begin).hasMessageContaining("cut off from the majority");
+      cluster.start("n3");
+      await("end of the refusal", () -> queue.refusalReason().isEmpty());
+      QueueCluster.submit(queue, QueueCluster.body(100), 1);
+    }
+  }
+
+  @Test
   void i14_a_shard_is_recovered_then_given_up_and_its_old_replicas_return() throws Exception {
     // Shard 0 is on n1 and n2, shard 1 on n3 and n4.
     try (QueueCluster cluster =
