@@ -19,6 +19,9 @@ import java.util.stream.Collectors;
  * the other.
  */
 public final class SharedSettings {
+  /** Key of the number of shards that a node has. The setting applies only at the first start. */
+  public static final String SHARDS = "cluster.shards";
+
   private SharedSettings() {}
 
   /** Returns the values by their keys in {@code mailraft.yaml}. Equal values have equal texts. */
@@ -68,6 +71,8 @@ public final class SharedSettings {
             Collectors.joining(
                 " and ",
                 key + " is ",
-                "; set the same value on all nodes, and restart those that you change"));
+                key.equals(SHARDS)
+                    ? "; if this lasts, run \"mailraft shards --increase-to N\" with the largest number, on a node that has fewer"
+                    : "; set the same value on all nodes, and restart those that you change"));
   }
 }

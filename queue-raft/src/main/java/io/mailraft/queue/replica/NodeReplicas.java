@@ -666,6 +666,9 @@ public final class NodeReplicas implements AutoCloseable {
   private HealthReport report() {
     HealthReport.Builder report =
         diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings);
+    storageFailure.fault().ifPresent(report::addFaults);
+    report.putSettings(
+        SharedSettings.SHARDS, String.valueOf(Math.max(shards.size(), storedShards)));
     report.putAllReaches(cutLinks.reaches());
     control.clock().time().ifPresent(report::setThrottleTime);
     clock.addTo(report);

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
+import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.NodeRecord;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Running nodes with different settings, as during a rolling change. */
 @Tag("long")
@@ -47,6 +51,30 @@ class UnequalSettingsTest {
           () ->
               other.health().reports().of("n3").isPresent()
                   && other.health().unequalSettings().isEmpty());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void i14_a_different_number_of_shards_at_the_first_start_is_reported_and_can_be_repaired(
+      int nodesWithMore) throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
+      for (int node = 1; node <= 3; node++) {
+        cluster.shards(node <= nodesWithMore ? 2 : 1).open("n" + node);
+      }
+      Queue queue = cluster.queue("n3");
+      queue.joined().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
+      await("difference", () -> !queue.health().unequalSettings().isEmpty());
+      assertThat(queue.health().unequalSettings())
+          .singleElement()
+          .asString()
+          .startsWith("cluster.shards is 1 on ")
+          .contains("mailraft shards --increase-to");
+
+      assertThat(queue.members().addShards(2)).isTrue();
+
+      cluster.awaitShards(2);
+      await("equal settings", () -> queue.health().unequalSettings().isEmpty());
     }
   }
 }
