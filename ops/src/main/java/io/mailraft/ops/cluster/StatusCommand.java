@@ -183,7 +183,14 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
       out.println();
       problems.stream()
           .limit(PROBLEMS_MAX)
-          .forEach(problem -> out.println(ConsoleText.printable(TopCommand.line(problem))));
+          .forEach(
+              problem -> {
+                out.println(ConsoleText.printable(TopCommand.line(problem)));
+                if (problem.getKind().equals("node-sick")
+                    || problem.getKind().equals("shard-out")) {
+                  out.println(ConsoleText.printable("   remedy: " + problem.getRemedy()));
+                }
+              });
       if (problems.size() > PROBLEMS_MAX) {
         out.println("   " + (problems.size() - PROBLEMS_MAX) + " more: mailraft top --once");
       }
