@@ -117,7 +117,8 @@ final class RecoverCommand extends LocalCommand {
         out.println("suspended zones: " + String.join(", ", recovery.zones()));
       }
       out.println("start it with: " + start);
-      out.println("then add other machines with \"mailraft node token\"");
+      out.println(
+          "then add other machines with \"mailraft node token\"; \"mailraft node join --name NAME\" keeps the name of a lost node");
     }
   }
 
