@@ -1,9 +1,10 @@
 package io.mailraft.queue.health;
 
+import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.HealthReport;
 import java.util.Locale;
 
-/** Reason why a running node is sick. Each one has a row in {@code docs/operate/sick-nodes.md}. */
+/** Reason why a node is sick. Each one has a row in {@code docs/operate/sick-nodes.md}. */
 public enum FaultCause {
   NO_CONNECTIONS(
       "check the firewall, the routes and the source addresses of that machine",
@@ -27,6 +28,10 @@ public enum FaultCause {
   DISK_SLOW(
       "stop other programs that use the disk there, or replace the disk", TransferredWork.ALL_WORK),
   DISK_FULL("free disk space there, or lower queue.minFreeBytes", TransferredWork.LEADERSHIP),
+  /** The node stops. The other nodes keep this fault until it runs again. */
+  STORAGE_FAILED(
+      "repair the disk or free space on it, and start the node; if data is damaged, its log names the command that repairs it",
+      TransferredWork.ALL_WORK),
   WRONG_CLOCK(
       "synchronize the clock of that machine, for example with timedatectl set-ntp true",
       TransferredWork.NOTHING);
@@ -50,6 +55,16 @@ public enum FaultCause {
   /** Returns what an operator can do. */
   public String remedy() {
     return remedy;
+  }
+
+  /** Returns a fault with this cause that has begun at a time of the cluster. */
+  public Fault fault(String detail, long sinceMillis) {
+    return Fault.newBuilder()
+        .setCause(label())
+        .setDetail(detail)
+        .setRemedy(remedy)
+        .setSinceMillis(sinceMillis)
+        .build();
   }
 
   TransferredWork transferredWork() {

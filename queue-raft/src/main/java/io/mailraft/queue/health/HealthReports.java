@@ -32,6 +32,9 @@ public final class HealthReports {
   /** Nodes with an open request. They get no second one, so requests cannot pile up. */
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
+  /** Last report of each node that has stopped because of a fault. It does not age. */
+  private final Map<String, TimedReport> stopped = new ConcurrentHashMap<>();
+
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
   /** Receiver of each report at its arrival. It must not block. */
@@ -68,6 +71,7 @@ public final class HealthReports {
   /** Requests new reports from the members. Called once per {@link #INTERVAL}. */
   public void refresh(Set<String> members) {
     reports.keySet().retainAll(members);
+    stopped.keySet().retainAll(members);
     for (String node : members) {
       if (asked.add(node)) {
         long requestedNanos = nanoClock.getAsLong();
@@ -77,7 +81,7 @@ public final class HealthReports {
                 .whenComplete(
                     (report, failure) -> {
                       if (failure == null) {
-                        reports.put(node, new TimedReport(report, requestedNanos));
+                        put(node, new TimedReport(report, requestedNanos));
                       } else {
                         reports.remove(node);
                       }
@@ -91,6 +95,25 @@ public final class HealthReports {
     }
   }
 
+  private void put(String node, TimedReport timed) {
+    reports.put(node, timed);
+    stopped.compute(
+        node,
+        (_, last) -> {
+          if (FaultCause.STORAGE_FAILED.isIn(timed.report())) {
+            return timed;
+          }
+          // An answer from before the failure can arrive after its announcement.
+          return last != null && timed.requestedNanos() - last.requestedNanos() <= 0 ? last : null;
+        });
+  }
+
+  /** Records that a node stops because of a fault. It has this fault until it reports otherwise. */
+  public void onStopping(String node, Fault fault) {
+    HealthReport last = HealthReport.newBuilder().addFaults(fault).build();
+    stopped.put(node, new TimedReport(last, nanoClock.getAsLong()));
+  }
+
   /** Returns the report of a node; empty if the node has not answered recently. */
   public Optional<HealthReport> of(String node) {
     return timed(node).map(TimedReport::report);
@@ -102,9 +125,16 @@ public final class HealthReports {
         .filter(last -> nanoClock.getAsLong() - last.requestedNanos() < AGE_MAX.toNanos());
   }
 
-  /** Returns the faults of a node; none if the node has not answered recently. */
+  /**
+   * Returns the faults of a node. A node that has not answered recently has none, unless a fault
+   * has stopped it.
+   */
   public List<Fault> faults(String node) {
-    return of(node).map(HealthReport::getFaultsList).orElse(List.of());
+    return Optional.ofNullable(stopped.get(node))
+        .map(TimedReport::report)
+        .or(() -> of(node))
+        .map(HealthReport::getFaultsList)
+        .orElse(List.of());
   }
 
   /** Returns whether a node has recently reported a fault that keeps it from receivers. */

@@ -60,20 +60,34 @@ public final class NodeFaults {
     zonesWithoutConnections = supplier;
   }
 
-  /** Calls all detectors. Called periodically, on one thread. */
+  /**
+   * Calls all detectors. Called periodically, on one thread.
+   *
+   * @throws RuntimeException of a detector, after the other ones were called. The fault of this
+   *     detector stays as it was
+   */
   public void check() {
     Map<FaultCause, Fault> before = present;
     Map<FaultCause, Fault> found = new EnumMap<>(FaultCause.class);
-    detectors.forEach(
-        (cause, detector) ->
-            detector
-                .get()
-                .ifPresent(
-                    detail -> {
-                      Fault earlier = before.get(cause);
-                      Fault fault = earlier == null ? begin(cause, detail) : earlier;
-                      found.put(cause, fault.toBuilder().setDetail(detail).build());
-                    }));
+    Optional<RuntimeException> failure = Optional.empty();
+    for (Map.Entry<FaultCause, Supplier<Optional<String>>> detector : detectors.entrySet()) {
+      FaultCause cause = detector.getKey();
+      Optional<Fault> earlier = Optional.ofNullable(before.get(cause));
+      try {
+        detector
+            .getValue()
+            .get()
+            .map(
+                detail ->
+                    earlier.orElseGet(() -> begin(cause, detail)).toBuilder()
+                        .setDetail(detail)
+                        .build())
+            .ifPresent(fault -> found.put(cause, fault));
+      } catch (RuntimeException e) {
+        earlier.ifPresent(fault -> found.put(cause, fault));
+        failure = Optional.of(e);
+      }
+    }
     present = found;
     before.keySet().stream()
         .filter(cause -> !found.containsKey(cause))
@@ -82,6 +96,9 @@ public final class NodeFaults {
                 LOG.atInfo()
                     .addKeyValue("cause", cause.label())
                     .log("fault of this node has ended"));
+    if (failure.isPresent()) {
+      throw failure.get();
+    }
   }
 
   private Fault begin(FaultCause cause, String detail) {
@@ -90,11 +107,7 @@ public final class NodeFaults {
         .addKeyValue("detail", detail)
         .addKeyValue("remedy", cause.remedy())
         .log("this node is sick");
-    return Fault.newBuilder()
-        .setCause(cause.label())
-        .setRemedy(cause.remedy())
-        .setSinceMillis(clock.millis())
-        .build();
+    return cause.fault(detail, clock.millis());
   }
 
   /** Returns whether the last check has found a fault with this cause. */

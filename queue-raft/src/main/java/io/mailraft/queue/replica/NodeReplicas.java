@@ -141,6 +141,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final DiskHealth diskHealth;
   private final CurrentSettings document;
   private final CutLinks cutLinks;
+  private final StorageFailureNotice storageFailure;
   private final ClusterClock clock;
   private final Map<String, String> sharedSettings;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
@@ -168,6 +169,7 @@ public final class NodeReplicas implements AutoCloseable {
       throws IOException {
     ClusterConfig cluster = settings.cluster();
     self = settings.node().id();
+    storageFailure = new StorageFailureNotice(self);
     this.control = control;
     this.traffic = traffic;
     clock =
@@ -216,7 +218,14 @@ public final class NodeReplicas implements AutoCloseable {
                 port.addService(service())
                     .permitKeepAliveTime(PeerClient.KEEP_ALIVE.toSeconds() / 2, TimeUnit.SECONDS),
             parentTasks);
-    host.onBroken(broken);
+    host.onBroken(
+        cause -> {
+          try {
+            storageFailure.onBroken(cause, clock.millis(), peerClients.values());
+          } finally {
+            broken.accept(cause);
+          }
+        });
     host.beforeOpen(this::followRemoteShards);
     groups.add(host.group(specs.getFirst().name()));
     addLocal(specs.getFirst().name());
@@ -608,7 +617,7 @@ public final class NodeReplicas implements AutoCloseable {
    * @throws IOException if its port cannot be used
    */
   public void start(NodeRequests requests, Consumer<Boolean> pauseLease) throws IOException {
-    own.serve(requests.withHealth(this::report));
+    own.serve(requests.withHealth(this::answer));
     leases.start(tasks);
     upgrade.start();
     // A platform thread, because a node whose virtual threads are stalled must transfer its
@@ -663,7 +672,10 @@ public final class NodeReplicas implements AutoCloseable {
     return clock;
   }
 
-  private HealthReport report() {
+  private HealthReport answer(HealthQuestion question) {
+    if (question.hasStopCause()) {
+      reports.onStopping(question.getStoppingNode(), question.getStopCause());
+    }
     HealthReport.Builder report =
         diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings);
     storageFailure.fault().ifPresent(report::addFaults);
@@ -890,6 +902,7 @@ public final class NodeReplicas implements AutoCloseable {
   @Override
   public void close() {
     stopFollowing(); // First, because an interrupt would break a shard that is being opened.
+    storageFailure.awaitSent();
     clients.forEach(LeaderClient::close);
     shards.forEach(Shard::close);
     placedGroups.forEach(ShardGroup::close);

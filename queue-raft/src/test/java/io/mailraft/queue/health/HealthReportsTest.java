@@ -1,13 +1,18 @@
 package io.mailraft.queue.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.HealthReport;
+import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -90,5 +95,38 @@ class HealthReportsTest {
 
     nanos.addAndGet(HealthReports.AGE_MAX.toNanos());
     assertThat(reports.of("n2")).isEmpty();
+  }
+
+  @Test
+  void i14_the_fault_that_has_stopped_a_node_stays_until_the_node_runs_again() {
+    disk.set(Optional.empty());
+    reports.refresh(Set.of("n2"));
+    nanos.incrementAndGet();
+    Fault fault = FaultCause.STORAGE_FAILED.fault("read-only", 1000);
+    reports.onStopping("n2", fault);
+    requests.getLast().complete(faults.report());
+    assertThat(reports.faults("n2")).as("after an older answer").containsExactly(fault);
+
+    nanos.addAndGet(10 * HealthReports.AGE_MAX.toNanos());
+    reports.refresh(Set.of("n2"));
+    requests.getLast().completeExceptionally(new IOException("connection refused"));
+    assertThat(reports.faults("n2")).as("while the node is down").containsExactly(fault);
+
+    exchange();
+    assertThat(reports.faults("n2")).isEmpty();
+  }
+
+  @Test
+  void a_detector_that_fails_does_not_stop_the_others() {
+    Queue<String> silent = new ArrayDeque<>(List.of("silent"));
+    faults.watch(FaultCause.NO_DNS, () -> Optional.of(silent.element()));
+    faults.check();
+    disk.set(Optional.empty());
+    silent.clear();
+
+    assertThatThrownBy(faults::check).isInstanceOf(NoSuchElementException.class);
+
+    assertThat(faults.has(FaultCause.DISK_FULL)).isFalse();
+    assertThat(faults.has(FaultCause.NO_DNS)).isTrue();
   }
 }
