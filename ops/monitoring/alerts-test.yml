@@ -7,7 +7,8 @@ tests:
     input_series:
       - { series: 'up{job="mailraft", instance="n1"}', values: '1x90' }
       - { series: 'mailraft_queue_ready{instance="n1"}', values: '1x90' }
-      - { series: 'mailraft_node_fault{instance="n1", cause="disk-full"}', values: '0x90' }
+      - { series: 'mailraft_node_fault{instance="n1", member="n1", cause="disk-full"}', values: '0x90' }
+      - { series: 'mailraft_settings_unequal{instance="n1"}', values: '0x20 1x15 0x55' }
       - { series: 'mailraft_raft_leading{group="shard-0", instance="n1"}', values: '1x90' }
       - { series: 'mailraft_raft_leading{group="shard-0", instance="n2"}', values: '0x90' }
       - { series: 'mailraft_disk_free_bytes{instance="n1"}', values: '50000000000x90' }
@@ -49,17 +50,29 @@ tests:
           - { labels: '{alertname="MailraftShardOut"}', value: 1 }
       - { expr: 'ALERTS', eval_time: 15m, exp_samples: [] }
 
-  - name: a node is sick for ten minutes
+  - name: a node is sick for ten minutes, and only the others answer scrapes
     interval: 1m
     input_series:
-      - { series: 'mailraft_node_fault{instance="n1", cause="disk-full"}', values: '0x20' }
-      - { series: 'mailraft_node_fault{instance="n2", cause="disk-full"}', values: '1x10 0x10' }
+      - { series: 'mailraft_node_fault{instance="n1", member="n1", cause="disk-hung"}', values: '0x20' }
+      - { series: 'mailraft_node_fault{instance="n1", member="n2", cause="disk-hung"}', values: '1x10 0x10' }
+      - { series: 'mailraft_node_fault{instance="n3", member="n2", cause="disk-hung"}', values: '1x10 0x10' }
     promql_expr_test:
-      - expr: 'sum by (alertname, instance, cause) (ALERTS{alertstate="firing"})'
+      - expr: 'sum by (alertname, member, cause) (ALERTS{alertstate="firing"})'
         eval_time: 5m
         exp_samples:
-          - { labels: '{alertname="MailraftNodeSick", instance="n2", cause="disk-full"}', value: 1 }
+          - { labels: '{alertname="MailraftNodeSick", member="n2", cause="disk-hung"}', value: 1 }
       - { expr: 'ALERTS', eval_time: 15m, exp_samples: [] }
+
+  - name: a setting was changed on only one node
+    interval: 1m
+    input_series:
+      - { series: 'mailraft_settings_unequal{instance="n1"}', values: '1x60' }
+      - { series: 'mailraft_settings_unequal{instance="n2"}', values: '1x60' }
+    promql_expr_test:
+      - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="MailraftSettingsDiffer"}', value: 1 }
 
   - name: a poison message is held, and released after half an hour
     interval: 1m

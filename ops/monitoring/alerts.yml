@@ -25,14 +25,24 @@ groups:
           runbook: docs/operate/alerts/not-ready.md
 
       - alert: MailraftNodeSick
-        expr: mailraft_node_fault == 1
+        expr: max by (member, cause) (mailraft_node_fault) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is sick: {{ $labels.cause }}"
-          description: The node runs, but cannot do a part of its work. While only a minority is sick, the other nodes do that work.
+          summary: "{{ $labels.member }} is sick: {{ $labels.cause }}"
+          description: The node cannot do a part of its work, or its storage has failed. While only a minority is sick, the other nodes do that work.
           remedy: "\"mailraft status\" shows what the node has observed, and the runbook has the remedy for each cause. The node takes its work back by itself."
           runbook: docs/operate/alerts/node-sick.md
+
+      - alert: MailraftSettingsDiffer
+        expr: max(mailraft_settings_unequal) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Settings that must be equal differ between the nodes
+          description: Mail is treated differently, depending on the node that attempts it or leads its shard.
+          remedy: "\"mailraft status\" names each key, the nodes and their values. Set the same value on all nodes, and restart those that you change."
+          runbook: docs/operate/alerts/settings-differ.md
 
       - alert: MailraftNoLeader
         expr: max by (group) (mailraft_raft_leading{group="control"}) == 0

@@ -294,6 +294,7 @@ public final class Node implements AutoCloseable {
     security.joins().renewCertificate(background);
     policy.access().start();
     clusterLog.start(background);
+    background.every("member-metrics", HealthReports.INTERVAL, nodeMetrics::followMembers);
     background.every("reachability", HealthReports.INTERVAL, delivery::checkReachability);
     HttpServers httpServers = openHttp();
     try {

@@ -9,17 +9,20 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +39,8 @@ public final class NodeMetrics {
 
   private final ZoneLabels zones;
   private final AcceptMetrics accept;
+  private final Queue queue;
+  private final MultiGauge faults;
 
   /**
    * @param sites returns the status of a zone's sites
@@ -62,12 +67,15 @@ public final class NodeMetrics {
     Gauge.builder("mailraft.queue.shards.out", queue, q -> q.health().shardsOut().size())
         .description("shards that have had no leader for ten seconds")
         .register(registry);
-    for (FaultCause cause : FaultCause.values()) {
-      Gauge.builder("mailraft.node.fault", queue, q -> q.health().faults().has(cause) ? 1 : 0)
-          .description("1 while this node is sick for this cause")
-          .tag("cause", cause.label())
-          .register(registry);
-    }
+    this.queue = queue;
+    this.faults =
+        MultiGauge.builder("mailraft.node.fault")
+            .description("1 while this member of the cluster is sick for this cause")
+            .register(registry);
+    followMembers();
+    Gauge.builder("mailraft.settings.unequal", queue, q -> q.health().unequalSettings().size())
+        .description("settings that must be equal on all nodes, but differ")
+        .register(registry);
     Gauge.builder("mailraft.disk.free", queue, Queue::freeDiskBytes)
         .description("free space of the disk with the data directory")
         .baseUnit("bytes")
@@ -99,6 +107,28 @@ public final class NodeMetrics {
         .register(registry);
     new JvmMemoryMetrics().bindTo(registry);
     new ProcessorMetrics().bindTo(registry);
+  }
+
+  /**
+   * Adds and removes the series of members. Each node shows the faults of all members, because a
+   * sick node may be unable to answer a scrape. Called periodically, on one thread.
+   */
+  public void followMembers() {
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    for (Member member : queue.members().present()) {
+      for (FaultCause cause : FaultCause.values()) {
+        rows.add(
+            MultiGauge.Row.of(
+                Tags.of("member", member.name(), "cause", cause.label()),
+                queue,
+                q ->
+                    q.health().reports().faults(member.name()).stream()
+                            .anyMatch(fault -> fault.getCause().equals(cause.label()))
+                        ? 1
+                        : 0));
+      }
+    }
+    faults.register(rows);
   }
 
   private static Set<String> unserved(Queue queue) {
