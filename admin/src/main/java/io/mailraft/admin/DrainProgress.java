@@ -8,6 +8,7 @@ import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import java.util.List;
 import java.util.Map;
@@ -67,21 +68,33 @@ final class DrainProgress {
       if (group.leader().isEmpty()) {
         return group.name() + " has no leader";
       }
+      List<String> others = replicas.stream().filter(other -> !other.equals(node)).toList();
       List<String> missing =
-          replicas.stream()
-              .filter(other -> !other.equals(node))
-              .filter(other -> !running.contains(other) || draining.contains(other))
-              .map(
+          others.stream()
+              .flatMap(
                   other ->
-                      "; " + other + (running.contains(other) ? " drains too" : " is not live"))
+                      absence(other, running, draining).map(why -> "; " + other + why).stream())
               .toList();
-      int left = replicas.size() - 1 - missing.size();
+      int left = others.size() - missing.size();
       if (left <= replicas.size() / 2) {
         return "%d of the %d nodes of %s would be left, which is no majority%s"
             .formatted(left, replicas.size(), group.name(), String.join("", missing));
       }
     }
     return "";
+  }
+
+  /** Returns why a node would not help to store mail; empty if it would. */
+  private Optional<String> absence(String node, Set<String> running, Set<String> draining) {
+    if (!running.contains(node)) {
+      return Optional.of(" is not live");
+    }
+    if (draining.contains(node)) {
+      return Optional.of(" drains too");
+    }
+    return queue.health().reports().has(node, FaultCause.DISK_FULL)
+        ? Optional.of(" has a nearly full disk")
+        : Optional.empty();
   }
 
   private static boolean isLive(ClusterState state, String node) {

@@ -217,7 +217,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             clock);
     suspensions.onTimeOver(
         target -> selectionOperations.retryResumed(target, "mailraft", "its time is over"));
-    this.drains = new Drains(entries, replicas.control(), assignments::settings, clock);
+    this.drains =
+        new Drains(entries, replicas.control(), assignments::settings, health().reports(), clock);
     this.members = new ClusterMembers(entries, drains, replicas, clock);
     this.journal = new OutcomeJournal(settings.node().dataDir().resolve("outcomes"));
 

@@ -8,15 +8,17 @@ import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeDrain;
 import io.mailraft.queue.control.NodeDrains;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 
 /**
  * Drains of nodes. A draining node gets no new claims and leads no group, but still stores mail and
@@ -27,6 +29,7 @@ public final class Drains {
   private final KeyValueStore entries;
   private final ControlStateMachine stateMachine;
   private final CurrentSettings document;
+  private final HealthReports health;
   private final InstantSource clock;
 
   /**
@@ -36,10 +39,12 @@ public final class Drains {
       KeyValueStore entries,
       ControlStateMachine stateMachine,
       CurrentSettings document,
+      HealthReports health,
       InstantSource clock) {
     this.entries = entries;
     this.stateMachine = stateMachine;
     this.document = document;
+    this.health = health;
     this.clock = clock;
   }
 
@@ -127,28 +132,44 @@ public final class Drains {
     if (settings.isEmpty()) {
       return Optional.of("this node has not read the cluster document yet; try again");
     }
-    List<String> zones =
-        unservedZones(
-            Assignments.of(state, settings.get()),
-            Assignments.of(state.with(before.with(node, drain)), settings.get()));
-    return zones.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "no other live node delivers for "
-                + (zones.size() == 1 ? "zone " : "zones ")
-                + String.join(", ", zones)
-                + ", so this mail would wait; start another node that owns an address of the zone,"
-                + " or use --force");
+    Assignments now = Assignments.of(state, settings.get());
+    Assignments after = Assignments.of(state.with(before.with(node, drain)), settings.get());
+    Optional<String> unserved = lostZones(now, after, (_, _) -> true);
+    if (unserved.isPresent()) {
+      return Optional.of(
+          "no other live node delivers for "
+              + unserved.get()
+              + ", so this mail would wait; start another node that owns an address of the zone,"
+              + " or use --force");
+    }
+    return lostZones(
+            now, after, (other, zone) -> health.unreachedZones(other, Set.of(zone)).isEmpty())
+        .map(
+            zones ->
+                "the other nodes that deliver for "
+                    + zones
+                    + " are sick, so this mail would wait; see \"mailraft status\", or use --force");
   }
 
-  /** Returns the zones that a node serves before a change, and none after it. */
-  static List<String> unservedZones(Assignments before, Assignments after) {
-    Map<String, List<Assignments.Share>> next = after.zones();
-    return before.zones().entrySet().stream()
-        .filter(zone -> !zone.getValue().isEmpty())
-        .map(Map.Entry::getKey)
-        .filter(zone -> next.getOrDefault(zone, List.of()).isEmpty())
-        .sorted()
-        .toList();
+  /**
+   * Returns the zones that a node serves before a change, and none after it, like {@code zone
+   * bulk}; empty if there are none.
+   *
+   * @param counts returns whether a node counts in a zone
+   */
+  private static Optional<String> lostZones(
+      Assignments before, Assignments after, BiPredicate<String, String> counts) {
+    BiPredicate<Assignments, String> isServed =
+        (assignments, zone) ->
+            assignments.zones().getOrDefault(zone, List.of()).stream()
+                .anyMatch(share -> counts.test(share.node(), zone));
+    List<String> zones =
+        before.zones().keySet().stream()
+            .filter(zone -> isServed.test(before, zone) && !isServed.test(after, zone))
+            .sorted()
+            .toList();
+    return zones.isEmpty()
+        ? Optional.empty()
+        : Optional.of((zones.size() == 1 ? "zone " : "zones ") + String.join(", ", zones));
   }
 }

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.NodeDrain;
+import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +61,24 @@ class DrainsTest {
       cluster.stop("n1");
       cluster.startAll();
       assertThat(cluster.queue("n1").cluster().drains()).isEmpty();
+    }
+  }
+
+  @Test
+  void i14_the_last_healthy_node_of_a_zone_is_drained_only_by_force() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 2, 1).startAll()) {
+      Queue healthy = cluster.queue("n1");
+      cluster.queue("n2").health().faults().watch(FaultCause.NO_DNS, () -> Optional.of("silent"));
+      QueueCluster.await(
+          "report of n2",
+          () ->
+              serves(cluster)
+                  && healthy.health().reports().has("n2", FaultCause.NO_DNS)
+                  && healthy.cluster().node("n2").filter(NodeRecord::live).isPresent());
+
+      assertThatThrownBy(() -> healthy.drains().drain("n1", "ann", "test", false, false))
+          .hasMessageContaining("the other nodes that deliver for zone default are sick");
+      assertThat(healthy.drains().drain("n2", "ann", "test", false, false)).isTrue();
     }
   }
 }
