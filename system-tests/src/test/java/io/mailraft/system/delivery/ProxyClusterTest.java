@@ -82,7 +82,9 @@ class ProxyClusterTest {
       for (NodeProcess node : run.cluster.nodes()) {
         awaitText(run, node.id() + ": proxy failed", "why", id, "1");
       }
-      assertThat(run.command("status").text()).doesNotContain("refuses mail", "Automatic action");
+      assertThat(run.command("top", "--once").text())
+          .contains("proxy-failed")
+          .doesNotContain("refuses mail", "cannot be reached", "Automatic action");
       haproxy.restart();
       awaitMail(sink, "waiting.example", "a proxy is back");
       awaitText(run, id, "message", "list", "--state", "delivered", "--source", OF_HAPROXY);

@@ -22,6 +22,7 @@ import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.NodeNetwork;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,9 @@ import org.junit.jupiter.api.Test;
 class CutLinkTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final int MESSAGES = 4;
+
+  /** Time in which a cut link would be reported. */
+  private static final Duration DETECTION = Duration.ofSeconds(15);
 
   private NodeNetwork network;
   private ClusterRun run;
@@ -97,8 +101,11 @@ class CutLinkTest {
 
     noteFault();
     network.delayAll(40);
-    assertMailFlows("40 ms between all nodes", System.nanoTime());
-    assertThat(sickNodes(status("n1"))).isEmpty();
+    long delayedNanos = System.nanoTime();
+    do {
+      assertMailFlows("40 ms between all nodes", System.nanoTime());
+      assertThat(sickNodes(status("n1"))).isEmpty();
+    } while (System.nanoTime() - delayedNanos < DETECTION.toNanos());
     noteFault();
     network.heal();
     run.settle();

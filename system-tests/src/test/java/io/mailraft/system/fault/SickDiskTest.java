@@ -10,6 +10,7 @@ import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -20,6 +21,9 @@ import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
 import io.mailraft.torture.faults.SyscallFault;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -148,6 +152,34 @@ class SickDiskTest {
   }
 
   @Test
+  void i14_the_other_nodes_name_a_read_only_disk_until_its_node_runs_again() throws Exception {
+    try (NodeDisks disks = NodeDisks.create(directory, 3);
+        ClusterRun run = start("read-only-disk", disks.environments())) {
+      NodeProcess sick = run.leader();
+      NodeProcess other = others(run, sick).getFirst();
+      beginFault(run, sick);
+      disks.of(sick).readOnly();
+      acceptOn(run, others(run, sick));
+      print("read-only leader", "the others accept");
+      run.deliveryLedger.awaitAllArrived(TIMEOUT);
+      print("read-only leader", "all mail has arrived");
+      Await.until(TIMEOUT, "the node has stopped", () -> !sick.isAlive());
+      run.awaitLeaseExpiry(other, sick);
+
+      assertThat(CommandResult.expect(1, other, "status"))
+          .contains("SICK: storage-failed", "remedy: repair the disk");
+      assertThat(metrics(other))
+          .contains("mailraft_node_fault{cause=\"storage-failed\",member=\"" + sick.id() + "\"} 1");
+
+      disks.of(sick).revive();
+      sick.start();
+      run.cluster.awaitReady(sick, TIMEOUT);
+      awaitRecovery(run, sick, "read-only leader");
+      run.settle();
+    }
+  }
+
+  @Test
   void i14_only_a_majority_of_nearly_full_disks_stops_the_other_nodes() throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 3);
         ClusterRun run = start("nearly-full-disk", disks.environments())) {
@@ -163,6 +195,19 @@ class SickDiskTest {
       disks.of(second).fill(40L << 20);
       awaitFaults(run, healthy, second, List.of("disk-full"));
       assertRefused(run, healthy, 452);
+
+      // Without a healthy node for the zone, the other two deliver again, and are live.
+      CommandResult.expect(
+          1, healthy, "node", "drain", healthy.id(), "--reason", "test", "--force", "--wait", "0s");
+      Await.until(
+          TIMEOUT,
+          "nearly full disks are no majority",
+          () ->
+              entry(run, healthy, healthy)
+                  .getDrain()
+                  .getStopObstacle()
+                  .contains(sick.id() + " has a nearly full disk"));
+      CommandResult.expect(0, healthy, "node", "undrain", healthy.id());
 
       disks.of(second).free();
       disks.of(sick).free();
@@ -201,6 +246,13 @@ class SickDiskTest {
         }
         run.deliveryLedger.accepted(message, node.id(), Duration.ZERO);
       }
+    }
+  }
+
+  private static String metrics(NodeProcess node) throws IOException {
+    URI address = URI.create("http://127.0.0.1:" + node.http().getPort() + "/metrics");
+    try (InputStream in = address.toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
