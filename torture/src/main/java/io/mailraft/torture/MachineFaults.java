@@ -131,6 +131,11 @@ final class MachineFaults {
     return injectors;
   }
 
+  /** Returns an injector that delays each sync of its target nodes. */
+  static FaultInjector slowSyncs(Duration delay) {
+    return new SyncFault(delay);
+  }
+
   private record NetworkFault(ActiveNetworkFaults network, NetworkChange change)
       implements FaultInjector {
     @Override

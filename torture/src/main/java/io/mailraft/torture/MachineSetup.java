@@ -37,7 +37,11 @@ final class MachineSetup implements AutoCloseable {
           FaultKind.DISK_NEARLY_FULL,
           FaultKind.DISK_STAYS_READ_ONLY);
   private static final Set<FaultKind> NEEDS_STRACE =
-      EnumSet.of(FaultKind.DISK_ERROR, FaultKind.DISK_SLOW, FaultKind.DISK_VERY_SLOW);
+      EnumSet.of(
+          FaultKind.DISK_ERROR,
+          FaultKind.DISK_SLOW,
+          FaultKind.DISK_VERY_SLOW,
+          FaultKind.ALL_DISKS_SLOW);
   private static final Set<FaultKind> NEEDS_CLOCK =
       EnumSet.of(FaultKind.CLOCK, FaultKind.WRONG_CLOCK);
   private static final Set<FaultKind> NEEDS_NETWORK =

@@ -3,6 +3,7 @@ package io.mailraft.torture;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.application.ApplicationServers;
+import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.faults.NodeNetwork;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;
@@ -19,6 +20,9 @@ import java.util.Map;
  */
 final class SicknessFaults {
   private static final int ROUND_TRIP_MILLIS = 40;
+
+  /** A single disk with this delay is reported as slow. */
+  private static final Duration SLOW_SYNC = Duration.ofMillis(600);
 
   private SicknessFaults() {}
 
@@ -53,6 +57,10 @@ final class SicknessFaults {
     injectors.put(
         FaultKind.FAR_APART, new NetworkFault(network, _ -> network.delayAll(ROUND_TRIP_MILLIS)));
     injectors.put(FaultKind.LEASE_TERM, new LeaseTerm(testBed.cluster(), network, timeout));
+    injectors.put(FaultKind.ADDRESS_LOST, new AddressLost(network, testBed.disruptions()));
+    injectors.put(
+        FaultKind.ALL_DISKS_SLOW,
+        new OnAllNodes(testBed.cluster(), MachineFaults.slowSyncs(SLOW_SYNC)));
     return injectors;
   }
 
@@ -91,6 +99,37 @@ final class SicknessFaults {
     public void heal(List<NodeProcess> nodes) throws IOException {
       beforeEnd.apply(nodes.stream().map(NodeProcess::id).toList());
       network.heal();
+    }
+  }
+
+  private record AddressLost(NodeNetwork network, DisruptionLog disruptions)
+      implements FaultInjector {
+    @Override
+    public void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws IOException {
+      for (NodeProcess node : nodes) {
+        network.removeSecondAddress(node.id());
+      }
+    }
+
+    @Override
+    public void heal(List<NodeProcess> nodes) throws IOException {
+      for (NodeProcess node : nodes) {
+        disruptions.addRetransmissions(node.id(), System.nanoTime());
+        var _ = network.addSecondAddress(node.id());
+      }
+    }
+  }
+
+  /** Fault of all members, none of which may count as sick. */
+  private record OnAllNodes(LocalCluster cluster, FaultInjector fault) implements FaultInjector {
+    @Override
+    public void inject(FaultInjection faultInjection, List<NodeProcess> nodes) throws Exception {
+      fault.inject(faultInjection, cluster.nodes());
+    }
+
+    @Override
+    public void heal(List<NodeProcess> nodes) throws Exception {
+      fault.heal(cluster.nodes());
     }
   }
 

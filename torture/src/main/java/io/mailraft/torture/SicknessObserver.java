@@ -63,9 +63,18 @@ final class SicknessObserver {
     // Each sample has its own thread, because a sick node can answer late or never.
     ExecutorService samples = Executors.newVirtualThreadPerTaskExecutor();
     try {
+      boolean checksRate = fault == FaultKind.FAR_APART;
+      if (checksRate) {
+        application.fillThrottle(Duration.ofMillis(injection.millis()));
+      }
       sample(members, suspects, check, samples, injection.millis() / 2);
       injector.onHalfTime(targets);
+      long halfTimeNanos = System.nanoTime();
       sample(members, suspects, check, samples, injection.millis() / 2);
+      if (checksRate) {
+        log.accept(
+            "rate of the throttle: %d %%".formatted(application.checkRateSince(halfTimeNanos)));
+      }
       SickNodeCheck.Result result = check.result(System.nanoTime());
       log.accept("measured during %s: %s".formatted(fault.label(), result.measurements()));
       for (CheckFailure finding : result.findings()) {
@@ -88,9 +97,6 @@ final class SicknessObserver {
     while (System.nanoTime() - end < 0) {
       for (NodeProcess node : members) {
         boolean suspect = suspects.contains(node.id());
-        if (suspect && !node.isAlive()) {
-          check.onExit(node.id(), System.nanoTime());
-        }
         samples.execute(() -> sample(node, suspect, check));
       }
       TortureRun.sleep(INTERVAL_MILLIS);

@@ -16,6 +16,7 @@ import io.mailraft.torture.check.MailKind;
 import io.mailraft.torture.check.MailRecord;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.check.SickNodeCheck;
+import io.mailraft.torture.check.ThrottleCheck;
 import io.mailraft.torture.check.Violations;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -84,6 +86,9 @@ public final class Application implements AutoCloseable {
 
   /** Number of beginnings and ends of additions of shards. It is odd during an addition. */
   private final AtomicInteger shardChanges = new AtomicInteger();
+
+  /** Number of batches of throttled mail that were submitted before their turn. */
+  private final AtomicInteger earlyBatches = new AtomicInteger();
 
   private volatile boolean paused;
   private volatile boolean probing;
@@ -165,11 +170,29 @@ public final class Application implements AutoCloseable {
     sleep(Duration.ofSeconds(3));
     for (int turn = 0; ; turn++) {
       startMessage(KINDS.get(turn % KINDS.size()));
-      for (int i = 0; turn % TURNS_PER_BATCH == 0 && i < THROTTLED_BATCH; i++) {
-        startMessage(MailKind.THROTTLED);
+      if (turn % TURNS_PER_BATCH == 0 && earlyBatches.getAndUpdate(n -> Math.max(0, n - 1)) == 0) {
+        startThrottled(THROTTLED_BATCH);
       }
       sleep(INTERVAL);
     }
+  }
+
+  private void startThrottled(int messages) throws InterruptedException {
+    for (int i = 0; i < messages; i++) {
+      startMessage(MailKind.THROTTLED);
+    }
+  }
+
+  /** Submits the next batches of throttled mail now, so that mail waits for at least this time. */
+  public void fillThrottle(Duration time) {
+    int batches = (int) (time.toSeconds() * Receivers.THROTTLE_PER_SECOND / THROTTLED_BATCH) + 2;
+    earlyBatches.addAndGet(batches);
+    execute(() -> startThrottled(batches * THROTTLED_BATCH));
+  }
+
+  /** See {@link ThrottleCheck#checkRate}. */
+  public long checkRateSince(long nanos) {
+    return servers.receivers().throttle().checkRate(nanos, System.nanoTime());
   }
 
   private void startMessage(MailKind kind) throws InterruptedException {
@@ -256,7 +279,11 @@ public final class Application implements AutoCloseable {
   public void probe(NodeProcess node, boolean ready, Consumer<SickNodeCheck.Probe> results) {
     execute(
         () -> {
-          Submission submission = new Submission(MailKind.PROBE);
+          Submission submission =
+              new Submission(
+                  ThreadLocalRandom.current().nextBoolean()
+                      ? MailKind.PROBE
+                      : MailKind.POOLED_PROBE);
           MailRecord record = submission.record;
           long sentNanos = System.nanoTime();
           Optional<String> accepted = submission.attempt(node);
@@ -354,7 +381,7 @@ public final class Application implements AutoCloseable {
       case EXPIRING -> ", \"deliverBy\": \"" + MailRecord.DELIVER_WITHIN.toSeconds() + "s\"";
       case SCHEDULED, HELD, CANCELLED, BOUNCED ->
           ", \"sendAt\": \"" + MailRecord.SEND_AFTER.toSeconds() + "s\"";
-      case POOLED, THROTTLED, LINGERING, PROBE -> "";
+      case POOLED, THROTTLED, LINGERING, PROBE, POOLED_PROBE -> "";
     };
   }
 

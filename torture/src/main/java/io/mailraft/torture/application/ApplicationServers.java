@@ -72,8 +72,8 @@ public final class ApplicationServers implements AutoCloseable {
   }
 
   /**
-   * Returns the cluster document. The zone {@code probe} keeps the default retries and timeouts,
-   * because the limits of I14 hold for these. It uses each connection once: a connection that was
+   * Returns the cluster document. The zones of probes keep the default retries and timeouts,
+   * because the limits of I14 hold for these. They use each connection once: a connection that was
    * open before a fault would be an open transaction, to which the limits do not apply. The
    * throttled receiver does the same, because EHLO then shows it when a send starts.
    *
@@ -90,6 +90,7 @@ public final class ApplicationServers implements AutoCloseable {
             .collect(Collectors.joining(", "));
     String port = "port: " + receivers.port();
     String retry = "receivers: { default: { retry: [2s] } }";
+    String singleUse = "    receivers: { default: { maxMessagesPerConnection: 1 } } }";
     return String.join(
         "\n",
         "zones:",
@@ -101,7 +102,10 @@ public final class ApplicationServers implements AutoCloseable {
             .formatted(port, retry, Receivers.domain(MailKind.LINGERING), network.address()),
         "  probe: { %s, recipientDomains: ['*.%s'],"
             .formatted(port, Receivers.domain(MailKind.PROBE)),
-        "    receivers: { default: { maxMessagesPerConnection: 1 } } }",
+        singleUse,
+        "  pooled-probe: { %s, recipientDomains: ['*.%s'], pool: [%s],"
+            .formatted(port, Receivers.domain(MailKind.POOLED_PROBE), pool),
+        singleUse,
         "receivers:",
         "  %s: { rate: %d/second, burst: %d, maxMessagesPerConnection: 1 }"
             .formatted(

@@ -120,12 +120,16 @@ final class Receivers implements AutoCloseable {
   /** Returns the recipient of a new message. */
   String addRecipient(MailRecord message) {
     String domain = domain(message.kind());
-    if (message.kind() == MailKind.PROBE || message.kind() == MailKind.POOLED) {
+    if (message.kind() == MailKind.PROBE || message.kind().isPooled()) {
       // No node has a new domain in its cache, so each delivery needs the name server.
       domain = message.id() + "." + domain;
       addDomain(domain);
     }
     return message.id() + "@" + domain;
+  }
+
+  ThrottleCheck throttle() {
+    return throttle;
   }
 
   int port() {
@@ -199,7 +203,7 @@ final class Receivers implements AutoCloseable {
       return;
     }
     MailRecord message = found.get();
-    checkSource(received, !received.mailFrom().isEmpty() && message.kind() == MailKind.POOLED);
+    checkSource(received, !received.mailFrom().isEmpty() && message.kind().isPooled());
     if (received.mailFrom().isEmpty()) {
       String text = new String(received.content(), StandardCharsets.ISO_8859_1);
       Matcher messageId = MESSAGE_ID.matcher(text);

@@ -65,6 +65,9 @@ public enum Check {
   FENCED,
   /** I7: a throttled receiver sees at most rate x W + burst sends in any window of W seconds. */
   THROTTLED,
+  /** I14: a throttle keeps 80 % of its rate if the nodes are far apart. */
+  RATE,
+
   /** The addresses of a pool carry all mail of its zone and no other mail, each with its name. */
   SOURCES,
   /** A webhook gets each acceptance and one true final event, and no id has two meanings. */

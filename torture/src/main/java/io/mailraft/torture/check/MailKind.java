@@ -23,7 +23,15 @@ public enum MailKind {
   /** An operator bounces it before its {@code sendAt}. */
   BOUNCED,
   /** Measures the service while a node is sick. Its zone has the default retries and timeouts. */
-  PROBE;
+  PROBE,
+
+  /** Like {@link #PROBE}, but its zone has the pool. */
+  POOLED_PROBE;
+
+  /** Returns whether this kind must come from an address of the pool. */
+  public boolean isPooled() {
+    return this == POOLED || this == POOLED_PROBE;
+  }
 
   /** Returns whether each accepted message of this kind must reach its receiver. */
   public boolean mustArrive() {
@@ -32,6 +40,6 @@ public enum MailKind {
 
   /** Returns the name in ids and domains. */
   public String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -110,12 +110,6 @@ public final class SickNodeCheck {
     }
   }
 
-  /** Records that the process of a suspect has ended. Such a node is down, not sick. */
-  public synchronized void onExit(String node, long nanos) {
-    namedNanos.putIfAbsent(node + ":exited", nanos);
-    named = true;
-  }
-
   /** Returns the result for a fault that has lasted until this time. */
   public synchronized Result result(long endNanos) {
     List<CheckFailure> findings = new ArrayList<>();

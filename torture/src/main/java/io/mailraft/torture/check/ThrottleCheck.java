@@ -13,6 +13,8 @@ import java.util.PriorityQueue;
 public final class ThrottleCheck {
   private static final Duration WINDOW_MAX = Duration.ofMinutes(5);
 
+  private static final int USED_PERCENT_MIN = 80;
+
   private final int perSecond;
   private final int burst;
   private final Violations violations;
@@ -47,5 +49,20 @@ public final class ThrottleCheck {
       }
       sends--;
     }
+  }
+
+  /**
+   * Checks the rate in a time of at most five minutes, in which mail has always waited (I14).
+   *
+   * @return the used share of the rate, in percent
+   */
+  public synchronized long checkRate(long fromNanos, long nowNanos) {
+    long sends = beginnings.stream().filter(beginning -> beginning - fromNanos >= 0).count();
+    long percent = Math.round(100 * sends / (perSecond * (nowNanos - fromNanos) / 1e9));
+    if (percent < USED_PERCENT_MIN) {
+      violations.add(
+          Check.RATE, "only %d %% of %d sends a second were used".formatted(percent, perSecond));
+    }
+    return percent;
   }
 }

@@ -231,9 +231,17 @@ public final class NodeNetwork implements AutoCloseable {
 
   /** Gives a node a second address, for example for a pool, and returns it. */
   public String addSecondAddress(String node) throws IOException {
-    String address = "10.77." + number + "." + (FIRST_SECOND_ADDRESS + indexOf(node));
-    runInNamespace(node, "", "ip", "address", "add", address + "/24", "dev", "eth0");
-    return address;
+    runInNamespace(node, "", "ip", "address", "add", secondAddress(node) + "/24", "dev", "eth0");
+    return secondAddress(node);
+  }
+
+  /** Removes the address of {@link #addSecondAddress}. */
+  public void removeSecondAddress(String node) throws IOException {
+    runInNamespace(node, "", "ip", "address", "del", secondAddress(node) + "/24", "dev", "eth0");
+  }
+
+  private String secondAddress(String node) {
+    return "10.77." + number + "." + (FIRST_SECOND_ADDRESS + indexOf(node));
   }
 
   /** Returns the network with its prefix length, for lists of allowed clients. */

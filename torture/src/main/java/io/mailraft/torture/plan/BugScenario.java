@@ -156,6 +156,9 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
       case IGNORE_DELIVER_BY -> withoutFault(Check.DEADLINE);
       case RETRY_RELEASES -> withoutFault(Check.OPERATIONS);
       case DOUBLE_RATE -> withoutFault(Check.THROTTLED);
+      case HALF_RATE ->
+          onCluster(FaultKind.FAR_APART, FaultKind.FAR_APART.sicknessMillis(), Check.RATE);
+      case IGNORE_SHARDS -> onCluster(FaultKind.ADD_SHARD, BUSY_MILLIS, Check.MAINTENANCE);
       case SHARE_POOL -> withoutFault(Check.SOURCES);
       case SKIP_EVENTS -> withoutFault(Check.WEBHOOKS);
       case NO_NOTIFICATION -> withoutFault(Check.NOTIFIED);
@@ -182,6 +185,12 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
   private static BugScenario withoutFault(Check check) {
     return new BugScenario(
         repeated(1, new FaultPlan.Round(APPLICATION_MILLIS, List.of())), check, LoadKind.ALL);
+  }
+
+  private static BugScenario onCluster(FaultKind fault, int millis, Check check) {
+    FaultPlan.Round round =
+        new FaultPlan.Round(PAUSE_MILLIS, List.of(FaultInjection.ofNodes(fault, millis)));
+    return new BugScenario(repeated(1, round), check, LoadKind.ALL);
   }
 
   private static BugScenario sickLeader(FaultKind fault, Check check) {

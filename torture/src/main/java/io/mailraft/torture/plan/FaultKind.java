@@ -90,6 +90,8 @@ public enum FaultKind {
   SMTP_DROPPED,
   /** The packets of the node to its name server are dropped. */
   DNS_DROPPED,
+  /** The machine of the node loses its address of the pool. */
+  ADDRESS_LOST,
   /** The link between the node and one other node is cut in both directions. */
   LINK_CUT,
   /** Packets from the node to one other node are dropped. */
@@ -101,7 +103,11 @@ public enum FaultKind {
    * the time, it is also disconnected from them.
    */
   LEASE_TERM,
-  /** Each round trip between two nodes takes 40 ms. No node is sick. */
+  /** Every fdatasync and fsync of all nodes takes an additional 600 ms. No node is sick. */
+  ALL_DISKS_SLOW,
+  /**
+   * Each round trip between two nodes takes 40 ms. No node is sick, and throttles keep their rate.
+   */
   FAR_APART,
   /** The cluster gets another shard, up to {@link #SHARDS_MAX}. */
   ADD_SHARD,
@@ -123,7 +129,8 @@ public enum FaultKind {
    * delayed, but not lost.
    */
   boolean affectsNodes() {
-    return this != SINK_BUSY && this != SINK_SLOW && this != FAR_APART && !isMaintenance();
+    return !EnumSet.of(SINK_BUSY, SINK_SLOW, ALL_DISKS_SLOW, FAR_APART).contains(this)
+        && !isMaintenance();
   }
 
   /** Returns whether the fault lasts long, affects a minority, and I14 is checked meanwhile. */
@@ -156,7 +163,9 @@ public enum FaultKind {
     return switch (this) {
       case DISK_HUNG -> "disk-hung";
       case DISK_NEARLY_FULL -> "disk-full";
-      case DISK_VERY_SLOW, DISK_STAYS_READ_ONLY -> "disk-";
+      case DISK_VERY_SLOW -> "disk-";
+      case DISK_STAYS_READ_ONLY -> "storage-failed";
+      case ADDRESS_LOST -> "address-missing";
       case SMTP_REJECTED, SMTP_DROPPED -> "no-connections";
       case DNS_DROPPED -> "no-dns";
       case LINK_CUT, LINK_ONE_WAY -> "link-cut";

@@ -102,6 +102,19 @@ public enum SeededBug {
           "spacingNanos",
           ReturnInstruction.class::isInstance,
           code -> code.loadConstant(2.0).ddiv())),
+  /** Throttles allow half their rate. */
+  HALF_RATE(
+      "io.mailraft.config.value.Rate",
+      Edit.before(
+          "spacingNanos",
+          ReturnInstruction.class::isInstance,
+          code -> code.loadConstant(2.0).dmul())),
+
+  /** A running node does not open a shard that is added. */
+  IGNORE_SHARDS(
+      "io.mailraft.queue.replica.NodeReplicas",
+      Edit.atStart("openShardsIfDue", CodeBuilder::return_)),
+
   /** Zones without a pool also use the addresses of pools. */
   SHARE_POOL(
       "io.mailraft.queue.control.Assignments",

@@ -45,4 +45,19 @@ class ThrottleCheckTest {
     }
     assertThat(violations.findings()).hasSize(1);
   }
+
+  @Test
+  void i14_less_than_80_percent_of_the_rate_is_found() {
+    Violations found = new Violations();
+    ThrottleCheck slow = new ThrottleCheck(2, 3, found);
+    long second = Duration.ofSeconds(1).toNanos();
+    for (int send = 0; send < 16; send++) {
+      slow.onSend(send * second / 2, send * second / 2);
+    }
+
+    assertThat(slow.checkRate(0, 10 * second)).isEqualTo(80);
+    assertThat(found.findings()).isEmpty();
+    assertThat(slow.checkRate(second, 10 * second)).isEqualTo(78);
+    assertThat(found.findings()).extracting(CheckFailure::check).containsExactly(Check.RATE);
+  }
 }
