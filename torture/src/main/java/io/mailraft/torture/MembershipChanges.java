@@ -231,17 +231,18 @@ final class MembershipChanges {
 
   /** Checks that a removed node has stopped, and refuses to start. Then deletes its data. */
   private Optional<String> checkStopped(NodeProcess node) throws IOException, InterruptedException {
-    awaitExit(node, ExitCodes.CLEAN_STOP, "after its removal");
+    awaitExit(node, ExitCodes.CLEAN_STOP, STOP_MAX, "after its removal");
     node.start();
-    awaitExit(node, ExitCodes.INVALID_SETTINGS, "when it was started after its removal");
+    awaitExit(node, ExitCodes.INVALID_SETTINGS, timeout, "when it was started after its removal");
     DataFaults.empty(node.dataDirectory());
     return Optional.empty();
   }
 
-  private void awaitExit(NodeProcess node, int expected, String when) throws InterruptedException {
+  private void awaitExit(NodeProcess node, int expected, Duration waitMax, String when)
+      throws InterruptedException {
     String result;
     try {
-      int exitCode = node.awaitExit(STOP_MAX);
+      int exitCode = node.awaitExit(waitMax);
       result = exitCode == expected ? "" : "exited with status " + exitCode;
     } catch (TimeoutException e) {
       node.kill();

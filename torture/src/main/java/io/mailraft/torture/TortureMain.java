@@ -44,6 +44,11 @@ public final class TortureMain implements Callable<Integer> {
   /** Seed of the messages if the plan is not derived from a seed. */
   private static final long SCENARIO_SEED = 7;
 
+  /**
+   * Rate that leaves five nodes on two cores enough time to start, and to keep the limits of I14.
+   */
+  private static final int RATE_WITH_APPLICATION = 15;
+
   private static final int SECONDS_MAX = 24 * 60 * 60;
 
   @Option(
@@ -83,13 +88,16 @@ public final class TortureMain implements Callable<Integer> {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      defaultValue = "60",
       description =
-          "Maximum number of SMTP messages per second (default: ${DEFAULT-VALUE}). The rate multiplied"
+          "Maximum number of SMTP messages per second (default: "
+              + BugScenario.RATE
+              + ", but "
+              + RATE_WITH_APPLICATION
+              + " with --load all). The rate multiplied"
               + " by the duration in seconds must not exceed "
               + OutcomeLedger.MESSAGES_MAX
               + ".")
-  private int rate;
+  private Optional<Integer> rate = Optional.empty();
 
   @Option(
       names = "--faults",
@@ -257,7 +265,7 @@ public final class TortureMain implements Callable<Integer> {
               duration,
               selected,
               selectedLoad,
-              rate);
+              rate.orElse(selectedLoad == LoadKind.ALL ? RATE_WITH_APPLICATION : BugScenario.RATE));
       if (selected.contains(FaultKind.UPGRADE) && other.isEmpty()) {
         throw new IllegalArgumentException(
             "the fault upgrade needs an older build: add --other DIR");
