@@ -8,6 +8,7 @@ import io.mailraft.policy.hook.HookException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.queue.store.StoreClosedException;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.dkim.DkimKeyException;
 import io.mailraft.security.secrets.SecretsUnavailableException;
@@ -79,7 +80,8 @@ public final class ErrorStatus {
               "the result is unknown; a change may still take effect: " + text);
       case QueueException e -> status(e.reason()).withDescription(text);
       case ReplicaUnavailableException _ -> Status.UNAVAILABLE.withDescription(text);
-      case InterruptedException _ -> Status.UNAVAILABLE.withDescription("the node is stopping");
+      case InterruptedException _, StoreClosedException _ ->
+          Status.UNAVAILABLE.withDescription("the node is stopping");
       default -> {
         LOG.error("call of the admin API failed with an internal error", thrown);
         yield Status.INTERNAL.withDescription("internal error; the log of the node has details");

@@ -7,6 +7,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.queue.store.StoreClosedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -79,6 +80,7 @@ public final class ErrorMapper {
             e); // The replica logs the error itself.
         yield later(Reason.NO_MAJORITY, "NoMajority", LATER);
       }
+      case StoreClosedException _ -> later(Reason.STOPPING, "Stopping", SOON);
       case ReplicaUnavailableException e -> {
         LOG.warn("request failed request=\"{}\" error=\"{}\"", request, e.getMessage());
         yield later(Reason.NO_MAJORITY, "NoMajority", SOON);

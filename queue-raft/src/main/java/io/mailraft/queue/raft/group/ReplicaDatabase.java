@@ -6,7 +6,7 @@ import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.RocksStore;
 import io.mailraft.queue.store.Store;
-import io.mailraft.queue.store.StoreException;
+import io.mailraft.queue.store.StoreClosedException;
 import io.mailraft.queue.store.StoreMemory;
 import io.mailraft.queue.store.Table;
 import java.io.IOException;
@@ -109,7 +109,7 @@ public final class ReplicaDatabase implements ReadView, AutoCloseable {
   public Store store() {
     RocksStore current = store;
     if (current == null) {
-      throw new StoreException("database " + live + " is not open");
+      throw new StoreClosedException("database " + live + " is not open");
     }
     return current;
   }
