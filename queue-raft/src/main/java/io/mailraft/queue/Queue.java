@@ -919,7 +919,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     if (hung.isPresent()) {
       return hung;
     }
-    if (!replicas.availability().isControlOut()
+    if (!replicas.availability().isCutOff()
         && !replicas.shardsForMail().stream()
             .map(Shard::number)
             .allMatch(replicas.availability()::isOut)) {

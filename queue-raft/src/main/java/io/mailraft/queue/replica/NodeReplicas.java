@@ -121,10 +121,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final CurrentMembers members;
   private final ShardAvailability availability =
       new ShardAvailability(
-          () -> groups.getFirst().leader().isPresent(),
-          shardGroups,
-          this::isUnreachable,
-          System::nanoTime);
+          this::reachesMajority, shardGroups, this::isUnreachable, System::nanoTime);
   private final QueueTimer timer = new QueueTimer();
   private final PeriodicTasks tasks;
   private final RaftHost host;
@@ -714,6 +711,14 @@ public final class NodeReplicas implements AutoCloseable {
 
   public ShardAvailability availability() {
     return availability;
+  }
+
+  private boolean reachesMajority() {
+    if (groups.getFirst().leader().isPresent()) {
+      return true;
+    }
+    Set<String> nodes = members.addresses().keySet();
+    return nodes.stream().filter(node -> reports.of(node).isPresent()).count() > nodes.size() / 2;
   }
 
   private boolean isUnreachable(String node) {

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -22,13 +23,13 @@ public final class ShardAvailability {
   /** Longest time without a leader that counts as an election. */
   public static final Duration ELECTION_MAX = Duration.ofSeconds(10);
 
-  private static final int CONTROL = -1;
-
-  private final BooleanSupplier hasControlLeader;
+  private final BooleanSupplier reachesMajority;
   private final List<RaftGroupHandle> shards;
   private final Predicate<String> isUnreachable;
   private final LongSupplier nanoClock;
   private final Map<Integer, Long> leaderlessSinceNanos = new HashMap<>();
+
+  private OptionalLong cutOffSinceNanos = OptionalLong.empty();
 
   /** Shards that have had a leader since the start of this node. */
   private final Set<Integer> started = new HashSet<>();
@@ -38,11 +39,11 @@ public final class ShardAvailability {
    * @param isUnreachable returns whether another node does not answer
    */
   ShardAvailability(
-      BooleanSupplier hasControlLeader,
+      BooleanSupplier reachesMajority,
       List<RaftGroupHandle> shards,
       Predicate<String> isUnreachable,
       LongSupplier nanoClock) {
-    this.hasControlLeader = hasControlLeader;
+    this.reachesMajority = reachesMajority;
     this.shards = shards;
     this.isUnreachable = isUnreachable;
     this.nanoClock = nanoClock;
@@ -50,10 +51,10 @@ public final class ShardAvailability {
 
   /** Called periodically. Does not block. */
   synchronized void watch() {
-    if (hasControlLeader.getAsBoolean()) {
-      leaderlessSinceNanos.remove(CONTROL);
-    } else {
-      leaderlessSinceNanos.putIfAbsent(CONTROL, nanoClock.getAsLong());
+    if (reachesMajority.getAsBoolean()) {
+      cutOffSinceNanos = OptionalLong.empty();
+    } else if (cutOffSinceNanos.isEmpty()) {
+      cutOffSinceNanos = OptionalLong.of(nanoClock.getAsLong());
     }
     for (int shard = 0; shard < shards.size(); shard++) {
       if (shards.get(shard).leader().isPresent()) {
@@ -85,14 +86,13 @@ public final class ShardAvailability {
   }
 
   /**
-   * Returns whether the control group has had no leader for {@link #ELECTION_MAX}. This node may
-   * then be cut off, and the other nodes may recover a shard whose majority is with this node.
+   * Returns whether this node has not reached the majority of the cluster for {@link
+   * #ELECTION_MAX}. That majority may recover a shard whose replicas are with this node.
    */
-  public synchronized boolean isControlOut() {
-    Long since = leaderlessSinceNanos.get(CONTROL);
-    return since != null
-        && !hasControlLeader.getAsBoolean()
-        && nanoClock.getAsLong() - since >= ELECTION_MAX.toNanos();
+  public synchronized boolean isCutOff() {
+    return cutOffSinceNanos.isPresent()
+        && !reachesMajority.getAsBoolean()
+        && nanoClock.getAsLong() - cutOffSinceNanos.getAsLong() >= ELECTION_MAX.toNanos();
   }
 
   /** Returns the numbers of the shards that are out. */

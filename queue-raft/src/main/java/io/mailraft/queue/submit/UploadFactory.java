@@ -74,8 +74,7 @@ public final class UploadFactory {
               + timeout.toMillis()
               + " ms");
     }
-    if (replicas.availability().isControlOut()
-        && replicas.availability().hasLeader(shard.number())) {
+    if (replicas.availability().isCutOff() && replicas.availability().hasLeader(shard.number())) {
       throw new QueueException(
           Reason.NO_MAJORITY, "this node is cut off from the majority of the cluster");
     }
