@@ -625,9 +625,12 @@ public final class NodeReplicas implements AutoCloseable {
         "node-faults",
         HealthReports.INTERVAL,
         () -> {
-          faults.check();
-          boolean lacksSpace = diskHealth.leavesClaims(control.current(), document.get());
-          pauseLease.accept(lacksSpace || faults.transferredWork() == TransferredWork.ALL_WORK);
+          try {
+            faults.check();
+          } finally {
+            boolean lacksSpace = diskHealth.leavesClaims(control.current(), document.get());
+            pauseLease.accept(lacksSpace || faults.transferredWork() == TransferredWork.ALL_WORK);
+          }
         });
     upkeep.every("health-reports", HealthReports.INTERVAL, this::refreshReports);
     upkeep.every("format-upgrade", Duration.ofSeconds(1), upgrade::raise);
