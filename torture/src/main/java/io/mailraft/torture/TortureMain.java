@@ -44,11 +44,6 @@ public final class TortureMain implements Callable<Integer> {
   /** Seed of the messages if the plan is not derived from a seed. */
   private static final long SCENARIO_SEED = 7;
 
-  /**
-   * Rate that leaves five nodes on two cores enough time to start, and to keep the limits of I14.
-   */
-  private static final int RATE_WITH_APPLICATION = 15;
-
   private static final int SECONDS_MAX = 24 * 60 * 60;
 
   @Option(
@@ -90,9 +85,9 @@ public final class TortureMain implements Callable<Integer> {
       paramLabel = "N",
       description =
           "Maximum number of SMTP messages per second (default: "
-              + BugScenario.RATE
+              + LoadKind.SMTP_RATE
               + ", but "
-              + RATE_WITH_APPLICATION
+              + LoadKind.ALL_RATE
               + " with --load all). The rate multiplied"
               + " by the duration in seconds must not exceed "
               + OutcomeLedger.MESSAGES_MAX
@@ -265,7 +260,7 @@ public final class TortureMain implements Callable<Integer> {
               duration,
               selected,
               selectedLoad,
-              rate.orElse(selectedLoad == LoadKind.ALL ? RATE_WITH_APPLICATION : BugScenario.RATE));
+              rate.orElse(selectedLoad.rate()));
       if (selected.contains(FaultKind.UPGRADE) && other.isEmpty()) {
         throw new IllegalArgumentException(
             "the fault upgrade needs an older build: add --other DIR");

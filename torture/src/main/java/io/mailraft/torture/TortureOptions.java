@@ -1,7 +1,6 @@
 package io.mailraft.torture;
 
 import io.mailraft.torture.check.OutcomeLedger;
-import io.mailraft.torture.plan.BugScenario;
 import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
 import io.mailraft.torture.plan.LoadKind;
@@ -98,7 +97,7 @@ public record TortureOptions(
         PLAN_SECONDS_MAX,
         plan.faults(),
         load,
-        BugScenario.RATE,
+        load.rate(),
         Optional.empty(),
         Optional.of(plan),
         Timeouts.SHORT,

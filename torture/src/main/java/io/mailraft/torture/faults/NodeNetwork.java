@@ -119,8 +119,7 @@ public final class NodeNetwork implements AutoCloseable {
       }
       try {
         // Otherwise the bridge takes the MAC address of a port, and changes it when a delay
-        // replaces
-        // this port. Nodes would then not reach the host until their ARP entries expire.
+        // replaces this port. Nodes would then not reach the host until their ARP entries expire.
         String mac = "02:00:0a:4d:%02x:01".formatted(number);
         SystemCommands.run("ip", "link", "add", name, "address", mac, "type", "bridge");
         return number;

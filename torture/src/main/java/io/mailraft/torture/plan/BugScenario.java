@@ -15,9 +15,6 @@ import java.util.stream.IntStream;
  * @param load load that the check needs
  */
 public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
-  /** Messages per second. The rate is high enough that deliveries are always in progress. */
-  public static final int RATE = 60;
-
   private static final int BUSY_MILLIS = 3_000;
   private static final int PAUSE_MILLIS = 2_000;
 

@@ -69,6 +69,7 @@ class DisruptionLogTest {
                   FaultKind.CLOCK,
                   FaultKind.WRONG_CLOCK,
                   FaultKind.DNS_DROPPED,
+                  FaultKind.ALL_DISKS_SLOW,
                   FaultKind.FAR_APART,
                   FaultKind.ADD_SHARD,
                   FaultKind.CHANGE_DOCUMENT,
