@@ -19,6 +19,7 @@ tests:
       - { series: 'mailraft_delivery_outcomes_total{zone="bulk", outcome="bounced"}', values: '0+6x90' }
       - { series: 'mailraft_delivery_blocklistings_total{zone="bulk"}', values: '3x90' }
     promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 34m, exp_samples: [] }
       - { expr: 'ALERTS', eval_time: 80m, exp_samples: [] }
 
   - name: two of three nodes are down
