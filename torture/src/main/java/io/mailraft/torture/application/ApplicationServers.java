@@ -90,7 +90,9 @@ public final class ApplicationServers implements AutoCloseable {
             .collect(Collectors.joining(", "));
     String port = "port: " + receivers.port();
     String retry = "receivers: { default: { retry: [2s] } }";
-    String singleUse = "    receivers: { default: { maxMessagesPerConnection: 1 } } }";
+    // Three to five nodes get equal shares, so the leader of a shard delivers its probes itself.
+    String probeSettings =
+        "    connections: 60, receivers: { default: { maxMessagesPerConnection: 1 } } }";
     return String.join(
         "\n",
         "zones:",
@@ -102,10 +104,10 @@ public final class ApplicationServers implements AutoCloseable {
             .formatted(port, retry, Receivers.domain(MailKind.LINGERING), network.address()),
         "  probe: { %s, recipientDomains: ['*.%s'],"
             .formatted(port, Receivers.domain(MailKind.PROBE)),
-        singleUse,
+        probeSettings,
         "  pooled-probe: { %s, recipientDomains: ['*.%s'], pool: [%s],"
             .formatted(port, Receivers.domain(MailKind.POOLED_PROBE), pool),
-        singleUse,
+        probeSettings,
         "receivers:",
         "  %s: { rate: %d/second, burst: %d, maxMessagesPerConnection: 1 }"
             .formatted(
