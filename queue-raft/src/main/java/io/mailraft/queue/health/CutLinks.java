@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -22,9 +23,9 @@ import java.util.stream.Collectors;
  */
 public final class CutLinks {
   /**
-   * Age of the last answered request up to which a member counts as reached. It is shorter than
-   * {@link HealthReports#AGE_MAX}, so that other nodes give up a dead member before this node looks
-   * for evidence.
+   * Age of the last answer up to which a member counts as reached. It is shorter than {@link
+   * HealthReports#AGE_MAX}, so that other nodes give up a dead member before this node looks for
+   * evidence.
    */
   private static final Duration REACHED = Duration.ofSeconds(3);
 
@@ -40,6 +41,7 @@ public final class CutLinks {
   private final String self;
   private final Supplier<Set<String>> members;
   private final HealthReports reports;
+  private final Function<String, OptionalLong> answeredNanos;
   private final LongSupplier nanoClock;
 
   /** Used only by the thread that calls {@link #check}. */
@@ -49,10 +51,16 @@ public final class CutLinks {
 
   /**
    * @param members returns the names of all members, this node included
+   * @param answeredNanos returns when the last answer of any kind has arrived from a member
    * @param nanoClock the clock of the reports
    */
   public CutLinks(
-      String self, Supplier<Set<String>> members, HealthReports reports, LongSupplier nanoClock) {
+      String self,
+      Supplier<Set<String>> members,
+      HealthReports reports,
+      Function<String, OptionalLong> answeredNanos,
+      LongSupplier nanoClock) {
+    this.answeredNanos = answeredNanos;
     this.self = self;
     this.members = members;
     this.reports = reports;
@@ -61,16 +69,13 @@ public final class CutLinks {
 
   /** Returns for each other member whether this node reaches it, for the report. Thread-safe. */
   public Map<String, Boolean> reaches() {
+    return others().stream().collect(Collectors.toMap(node -> node, this::isAnswering));
+  }
+
+  /** Any answer counts, because a request for a report can wait behind much mail. */
+  private boolean isAnswering(String node) {
     long now = nanoClock.getAsLong();
-    return others().stream()
-        .collect(
-            Collectors.toMap(
-                node -> node,
-                node ->
-                    reports
-                        .timed(node)
-                        .filter(last -> now - last.requestedNanos() < REACHED.toNanos())
-                        .isPresent()));
+    return answeredNanos.apply(node).stream().anyMatch(last -> now - last < REACHED.toNanos());
   }
 
   /** Returns whether the last check has found the link to a node cut. Thread-safe. */
@@ -123,6 +128,9 @@ public final class CutLinks {
       return missesOnlySome(own.get().report())
           ? OptionalLong.of(own.get().requestedNanos())
           : OptionalLong.empty();
+    }
+    if (isAnswering(node)) {
+      return OptionalLong.empty();
     }
     return others.stream()
         .flatMap(witness -> reports.timed(witness).stream())

@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
@@ -61,6 +62,7 @@ public final class PeerClient implements PeerService, AutoCloseable {
   private final HostPort address;
   private final ManagedChannel channel;
   private final Map<Purpose, Stream> current = new EnumMap<>(Purpose.class);
+  private volatile OptionalLong answeredNanos = OptionalLong.empty();
   private boolean closed;
 
   /** Purpose of a stream. Content would delay claims and proposals on the same stream. */
@@ -270,6 +272,14 @@ public final class PeerClient implements PeerService, AutoCloseable {
     return address;
   }
 
+  /**
+   * Returns the {@link System#nanoTime} at which the last answer has arrived; empty if none has
+   * since a stream broke.
+   */
+  public OptionalLong answeredNanos() {
+    return answeredNanos;
+  }
+
   /** Returns whether there is a connection to the node. */
   public boolean isConnected() {
     return channel.getState(false) == ConnectivityState.READY;
@@ -285,6 +295,7 @@ public final class PeerClient implements PeerService, AutoCloseable {
 
   private synchronized void forget(Stream stream) {
     current.values().remove(stream);
+    answeredNanos = OptionalLong.empty();
   }
 
   @Override
@@ -382,6 +393,7 @@ public final class PeerClient implements PeerService, AutoCloseable {
 
     @Override
     public void onNext(AnswerFrame frame) {
+      answeredNanos = OptionalLong.of(System.nanoTime());
       CompletableFuture<AnswerFrame> reply = null;
       ClaimListener listener;
       synchronized (this) {

@@ -63,6 +63,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -199,7 +200,13 @@ public final class NodeReplicas implements AutoCloseable {
             parentTasks);
     members = members(settings);
     diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);
-    cutLinks = new CutLinks(self, () -> members.addresses().keySet(), reports, System::nanoTime);
+    cutLinks =
+        new CutLinks(
+            self,
+            () -> members.addresses().keySet(),
+            reports,
+            this::answeredNanos,
+            System::nanoTime);
     faults.watch(FaultCause.LINK_CUT, cutLinks::check);
     updateClockMembers();
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
@@ -722,6 +729,11 @@ public final class NodeReplicas implements AutoCloseable {
     }
     Set<String> nodes = members.addresses().keySet();
     return nodes.stream().filter(node -> reports.of(node).isPresent()).count() > nodes.size() / 2;
+  }
+
+  private OptionalLong answeredNanos(String node) {
+    PeerClient client = peerClients.get(node);
+    return client == null ? OptionalLong.empty() : client.answeredNanos();
   }
 
   private boolean isUnreachable(String node) {

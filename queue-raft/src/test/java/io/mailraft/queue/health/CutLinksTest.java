@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.link.HealthReport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -28,6 +30,11 @@ class CutLinksTest {
   private final Map<String, HealthReports> reports = new TreeMap<>();
   private final Map<String, CutLinks> detectors = new TreeMap<>();
   private final Set<Direction> blocked = new HashSet<>();
+  private final Map<Direction, OptionalLong> answered = new HashMap<>();
+
+  /** Directions in which requests for reports wait behind mail, whose answers arrive. */
+  private final Set<Direction> congested = new HashSet<>();
+
   private final List<LostRequest> lost = new ArrayList<>();
   private final Map<String, String> faults = new TreeMap<>();
   private final Set<String> everSick = new TreeSet<>();
@@ -42,14 +49,22 @@ class CutLinksTest {
   private void startNode(String node) {
     HealthReports own = new HealthReports(to -> request(new Direction(node, to)), () -> nanos);
     reports.put(node, own);
-    detectors.put(node, new CutLinks(node, () -> NODES, own, () -> nanos));
+    detectors.put(
+        node,
+        new CutLinks(
+            node,
+            () -> NODES,
+            own,
+            to -> answered.getOrDefault(new Direction(node, to), OptionalLong.empty()),
+            () -> nanos));
   }
 
   private CompletableFuture<HealthReport> request(Direction direction) {
     CompletableFuture<HealthReport> answer = new CompletableFuture<>();
-    if (blocked.contains(direction)) {
+    if (blocked.contains(direction) || congested.contains(direction)) {
       lost.add(new LostRequest(direction, answer));
     } else {
+      answered.put(direction, OptionalLong.of(nanos));
       answer.complete(
           HealthReport.newBuilder().putAllReaches(detector(direction.to()).reaches()).build());
     }
@@ -63,6 +78,7 @@ class CutLinksTest {
   private void run(int seconds) {
     for (int second = 0; second < seconds; second++) {
       faults.clear();
+      congested.forEach(direction -> answered.put(direction, OptionalLong.of(nanos)));
       reports.forEach(
           (node, own) -> {
             nanos += Duration.ofSeconds(1).toNanos() / NODES.size() + 1;
@@ -107,6 +123,13 @@ class CutLinksTest {
     blocked.add(new Direction("n1", "n2"));
     run(10);
     assertThat(faults).isEqualTo(Map.of("n1", CUT, "n2", CUT));
+  }
+
+  @Test
+  void i14_a_congested_link_is_not_cut() {
+    congested.add(new Direction("n1", "n2"));
+    run(30);
+    assertThat(everSick).isEmpty();
   }
 
   @Test
