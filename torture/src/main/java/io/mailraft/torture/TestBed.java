@@ -121,7 +121,8 @@ final class TestBed implements AutoCloseable {
   }
 
   private List<String> javaOptions() throws IOException {
-    List<String> all = new ArrayList<>(List.of("-Xmx256m"));
+    // Nodes are restarted so often that the C2 compiler would take most of the time of two cores.
+    List<String> all = new ArrayList<>(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"));
     Path agentDirectory = Files.createTempDirectory("mailraft-agent-");
     cleanupStack.push(() -> remove(agentDirectory));
     Path settings = agentDirectory.resolve(ElectionCheck.SETTINGS);
