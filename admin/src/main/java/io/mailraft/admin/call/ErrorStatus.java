@@ -79,9 +79,9 @@ public final class ErrorStatus {
           Status.UNAVAILABLE.withDescription(
               "the result is unknown; a change may still take effect: " + text);
       case QueueException e -> status(e.reason()).withDescription(text);
-      case ReplicaUnavailableException _ -> Status.UNAVAILABLE.withDescription(text);
-      case InterruptedException _, StoreClosedException _ ->
-          Status.UNAVAILABLE.withDescription("the node is stopping");
+      case ReplicaUnavailableException _, StoreClosedException _ ->
+          Status.UNAVAILABLE.withDescription(text);
+      case InterruptedException _ -> Status.UNAVAILABLE.withDescription("the node is stopping");
       default -> {
         LOG.error("call of the admin API failed with an internal error", thrown);
         yield Status.INTERNAL.withDescription("internal error; the log of the node has details");
