@@ -106,7 +106,7 @@ final class JoinedFile {
         this machine is node %s of a cluster, but %s does not have the data of this node
         - If the data directory is on another disk, mount it.
         - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join --replace %s".
-        - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then run "mailraft node join --name %s" here.
+        - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then run "mailraft node token" there, and here "mailraft node join --name %s".
         - To start a new cluster, as for a restore, or if you have removed cluster.tls from a single node, delete %s."""
             .formatted(node, data.toAbsolutePath(), node, node, file.get()));
   }
