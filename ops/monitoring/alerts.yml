@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: "{{ $labels.member }} is sick: {{ $labels.cause }}"
           description: The node cannot do a part of its work, or its storage has failed. While only a minority is sick, the other nodes do that work.
-          remedy: "\"mailraft status\" shows what the node has observed, and the runbook has the remedy for each cause. The node takes its work back by itself."
+          remedy: "\"mailraft status\" shows what the node has observed, and the runbook has the remedy for each cause. A node that still runs takes its work back by itself."
           runbook: docs/operate/alerts/node-sick.md
 
       - alert: MailraftSettingsDiffer

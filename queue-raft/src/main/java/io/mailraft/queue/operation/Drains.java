@@ -152,17 +152,17 @@ public final class Drains {
   }
 
   /**
-   * Returns the zones that a node serves before a change, and none after it, like {@code zone
-   * bulk}; empty if there are none.
+   * Returns a text like "zones bulk, codes" for the zones that a change leaves without a usable
+   * node; empty if it leaves no such zone.
    *
-   * @param counts returns whether a node counts in a zone
+   * @param isUsable tests the name of a node and the name of a zone
    */
   private static Optional<String> lostZones(
-      Assignments before, Assignments after, BiPredicate<String, String> counts) {
+      Assignments before, Assignments after, BiPredicate<String, String> isUsable) {
     BiPredicate<Assignments, String> isServed =
         (assignments, zone) ->
             assignments.zones().getOrDefault(zone, List.of()).stream()
-                .anyMatch(share -> counts.test(share.node(), zone));
+                .anyMatch(share -> isUsable.test(share.node(), zone));
     List<String> zones =
         before.zones().keySet().stream()
             .filter(zone -> isServed.test(before, zone) && !isServed.test(after, zone))

@@ -62,7 +62,7 @@ public record OpenMessages(Shard shard, ReadView view) {
       StoredDelivery row = DeliveryTable.find(delivery, view).orElseThrow();
       DeliveryOperation operation =
           pending.getOrDefault(delivery, DeliveryOperation.getDefaultInstance());
-      record.addRecipients(recipient(seq, message.getEnvelope(), after(operation, row)));
+      record.addRecipients(recipient(seq, message.getEnvelope(), withOperation(operation, row)));
     }
     if (record.getRecipientsList().stream().allMatch(recipient -> recipient.getEnded() != 0)) {
       return Optional.empty();
@@ -99,8 +99,8 @@ public record OpenMessages(Shard shard, ReadView view) {
     return envelope.toBuilder().clearNotification().clearSendAtMillis().build();
   }
 
-  /** Returns a delivery as it is after the operation that waits for the end of its claim (I10). */
-  private static StoredDelivery after(DeliveryOperation operation, StoredDelivery row) {
+  /** Returns the row of a claimed delivery with its pending operation applied (I10). */
+  private static StoredDelivery withOperation(DeliveryOperation operation, StoredDelivery row) {
     return switch (operation.getKind()) {
       case CANCEL -> row.toBuilder().setState(DeliveryState.END_CANCELLED).build();
       case BOUNCE -> row.toBuilder().setState(DeliveryState.END_BOUNCED).build();

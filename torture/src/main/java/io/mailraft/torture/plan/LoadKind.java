@@ -7,10 +7,10 @@ public enum LoadKind {
   /** The same, and an application that uses the rest of the product. Needs root. */
   ALL;
 
-  /** SMTP messages per second, so many that deliveries are always in progress. */
+  /** SMTP messages per second of {@link #SMTP}. At this rate, some delivery is always open. */
   public static final int SMTP_RATE = 60;
 
-  /** The same beside the application. With more, nodes on two cores need minutes to start. */
+  /** SMTP messages per second of {@link #ALL}. At 60, a node on two cores takes minutes to join. */
   public static final int ALL_RATE = 15;
 
   /** Returns the default number of SMTP messages per second. */
