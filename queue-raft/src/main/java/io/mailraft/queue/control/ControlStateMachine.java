@@ -352,6 +352,7 @@ public final class ControlStateMachine implements ReplicatedState {
           REQUEUE,
           FENCE,
           FORGET_KEYS,
+          FENCE_KEYS,
           OPERATION,
           REROUTE,
           TRIM_HISTORY,

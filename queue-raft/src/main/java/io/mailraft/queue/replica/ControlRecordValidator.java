@@ -35,6 +35,7 @@ final class ControlRecordValidator {
           REQUEUE,
           FENCE,
           FORGET_KEYS,
+          FENCE_KEYS,
           OPERATION,
           REROUTE,
           TRIM_HISTORY,

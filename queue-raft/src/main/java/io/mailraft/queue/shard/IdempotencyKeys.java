@@ -3,6 +3,7 @@ package io.mailraft.queue.shard;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
@@ -19,7 +20,8 @@ import java.util.Optional;
  * any crash either both exist, and each repeated request returns the message, or neither exists,
  * and the next request stores the message. If two requests with the same key run at the same time,
  * the order in the log decides which one is first. A key determines its shard, so all requests with
- * the same key use the same log.
+ * the same key use the same log. If shards are added, a key can move to another shard. Its former
+ * shard is {@linkplain #fence fenced} before the new one can store the key.
  */
 final class IdempotencyKeys {
   private IdempotencyKeys() {}
@@ -48,6 +50,28 @@ final class IdempotencyKeys {
     batch.put(ShardKeys.IDEMPOTENCY_KEY, key.getHash().toByteArray(), row.array());
     batch.put(
         ShardKeys.IDEMPOTENCY_EXPIRY, ShardKeys.keyAge(stampMillis, key.getHash()), ShardKeys.NONE);
+  }
+
+  /** Makes the shard reject new keys that belong to another one of this many shards. */
+  static void fence(int shards, Batch batch) {
+    if (shards > fencedShards(batch)) {
+      batch.put(
+          ShardKeys.SHARD_STATE,
+          ShardKeys.KEY_FENCE,
+          ByteBuffer.allocate(Integer.BYTES).putInt(shards).array());
+    }
+  }
+
+  /** Returns whether a shard must not store a key, because the key belongs to another shard. */
+  static boolean hasMoved(IdempotencyKey key, int shard, ReadView view) {
+    int shards = fencedShards(view);
+    return shards > 0 && new RequestKey(key.getHash(), key.getFingerprint()).shard(shards) != shard;
+  }
+
+  private static int fencedShards(ReadView view) {
+    return view.get(ShardKeys.SHARD_STATE, ShardKeys.KEY_FENCE)
+        .map(row -> ByteBuffer.wrap(row).getInt())
+        .orElse(0);
   }
 
   /**

@@ -320,6 +320,10 @@ final class ShardStateMachine implements ReplicatedState {
                   record.getForgetKeys().getBeforeMillis(),
                   record.getForgetKeys().getLimit(),
                   batch));
+      case FENCE_KEYS -> {
+        IdempotencyKeys.fence(record.getFenceKeys().getShards(), batch);
+        yield new ApplyResult.Accepted(at.index(), 0);
+      }
       case TRIM_HISTORY ->
           new ApplyResult.Accepted(at.index(), timelines.trim(record.getTrimHistory(), batch));
       case CLOSE_NOTIFICATION -> {
@@ -405,6 +409,9 @@ final class ShardStateMachine implements ReplicatedState {
       return known.get().fingerprint().equals(key.getFingerprint())
           ? new ApplyResult.Accepted(at.index(), known.get().stem())
           : new ApplyResult.Refused(at.index(), Shard.OTHER_REQUEST);
+    }
+    if (IdempotencyKeys.hasMoved(key, id.shard(), batch)) {
+      return new ApplyResult.Refused(at.index(), Shard.KEY_MOVED);
     }
     Optional<String> refusal = storeMessage(record, at, batch);
     if (refusal.isPresent()) {

@@ -158,6 +158,8 @@ final class ReplicatedUpload implements Upload {
       reason = Reason.KEY_USED;
     } else if (refused.detail().startsWith(Shard.CHUNKS_GONE)) {
       reason = Reason.COLLECTED;
+    } else if (refused.detail().equals(Shard.KEY_MOVED)) {
+      reason = Reason.BUSY;
     }
     return new QueueException(reason, refused.detail() + " (log index " + refused.index() + ")");
   }

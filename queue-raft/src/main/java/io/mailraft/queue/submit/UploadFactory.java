@@ -1,5 +1,7 @@
 package io.mailraft.queue.submit;
 
+import io.mailraft.api.log.FenceKeys;
+import io.mailraft.api.log.Record;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -14,8 +16,10 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
@@ -28,6 +32,9 @@ public final class UploadFactory {
   private final Duration timeout;
   private final UploadMemory memory = new UploadMemory(Runtime.getRuntime().maxMemory() / 8);
   private final AtomicInteger turn = new AtomicInteger();
+
+  /** Number of shards with which this node has fenced the keys of a shard, by its number. */
+  private final Map<Integer, Integer> fences = new ConcurrentHashMap<>();
 
   /**
    * @param ids completes when this node has joined the cluster
@@ -51,9 +58,35 @@ public final class UploadFactory {
       throw new QueueException(Reason.DISK_FULL, "the disk of this node is nearly full");
     }
     List<Shard> shards = List.copyOf(replicas.shardsForMail());
-    return open(
-        key.map(given -> shards.get(given.shard(shards.size()))).orElseGet(() -> choose(shards)),
-        key);
+    return open(key.isPresent() ? shardOf(key.get(), shards) : choose(shards), key);
+  }
+
+  /**
+   * Returns the shard that has stored a key before shards were added, or else its present shard.
+   * Other nodes may still use fewer shards, so a former shard is fenced before it is read: it then
+   * stores the key no more, and the replica of this node has all keys that it has stored.
+   */
+  private Shard shardOf(RequestKey key, List<Shard> shards) throws QueueException {
+    int home = key.shard(shards.size());
+    for (int number = fewestShards(shards.size()); number < shards.size(); number++) {
+      int former = key.shard(number);
+      if (former != home) {
+        fenceKeys(former, shards.size());
+        if (shards.get(former).keyed(key.record()).isPresent()) {
+          return shards.get(former);
+        }
+      }
+    }
+    return shards.get(home);
+  }
+
+  private void fenceKeys(int shard, int shards) throws QueueException {
+    if (fences.getOrDefault(shard, 0) < shards) {
+      Record record =
+          Record.newBuilder().setFenceKeys(FenceKeys.newBuilder().setShards(shards)).build();
+      var _ = replicas.shardClient(shard).decide(record, timeout);
+      fences.merge(shard, shards, Math::max);
+    }
   }
 
   /** Opens an upload to a shard for a notification, also on a full disk, because it frees space. */
@@ -128,11 +161,15 @@ public final class UploadFactory {
 
   /** Returns whether a key belongs to a shard, or did so before shards were added recently. */
   private boolean canHave(int shard, RequestKey key) {
-    long sinceAddition = clock.millis() - replicas.members().list().shardsAddedMillis();
-    int fewest =
-        sinceAddition < Shard.KEYS_REMEMBERED.toMillis() ? 1 : replicas.shardsForMail().size();
-    return IntStream.rangeClosed(fewest, replicas.shards().size())
+    return IntStream.rangeClosed(
+            fewestShards(replicas.shardsForMail().size()), replicas.shards().size())
         .anyMatch(number -> key.shard(number) == shard);
+  }
+
+  /** Returns the lowest number of shards with which a key that is still known can be stored. */
+  private int fewestShards(int used) {
+    long sinceAddition = clock.millis() - replicas.members().list().shardsAddedMillis();
+    return sinceAddition < Shard.KEYS_REMEMBERED.toMillis() ? 1 : used;
   }
 
   /**

@@ -26,6 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -109,6 +110,31 @@ class RepeatedRequestTest {
       cluster.running().forEach(node -> cluster.sink(node).manner(Manner.DELIVER));
       cluster.awaitEmpty();
       assertThat(cluster.delivered()).isEqualTo(9);
+    }
+  }
+
+  @Test
+  void a_key_that_moves_to_an_added_shard_gets_one_message() throws Exception {
+    List<RequestKey> moving =
+        IntStream.range(0, 100)
+            .mapToObj(i -> key("key " + i, 0))
+            .filter(key -> key.shard(2) == 1)
+            .toList();
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
+      Queue queue = cluster.startAll().queue("n1");
+      MessageId early = submit(queue, moving.get(0), 10);
+      // This request is like one to a node that has not heard of the new shard yet.
+      try (Upload late = queue.begin(moving.get(1))) {
+        late.write(ByteBuffer.wrap(QueueCluster.body(10)));
+        assertThat(queue.members().addShards(2)).isTrue();
+        cluster.awaitShards(2);
+
+        assertThat(submit(queue, moving.get(0), 10)).isEqualTo(early);
+        assertThat(submit(queue, moving.get(1), 10).shard()).isOne();
+        assertThatThrownBy(() -> late.commit(QueueCluster.envelope(), QueueCluster.recipients(1)))
+            .isInstanceOfSatisfying(
+                QueueException.class, e -> assertThat(e.reason()).isEqualTo(Reason.BUSY));
+      }
     }
   }
 

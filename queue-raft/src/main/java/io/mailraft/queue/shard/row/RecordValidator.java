@@ -46,6 +46,12 @@ public final class RecordValidator {
       case REPORT -> report(record.getReport());
       case OPERATION -> operation(record.getOperation());
       case CLOSE_NOTIFICATION -> id(record.getCloseNotification().getNotification().getId());
+      case FENCE_KEYS -> {
+        int shards = record.getFenceKeys().getShards();
+        if (shards < 1) {
+          throw new IllegalArgumentException("invalid number of shards: " + shards);
+        }
+      }
       case RESCHEDULE -> {
         RescheduleDeliveries change = record.getReschedule();
         if (change.getSendAtMillis() < 0) {
