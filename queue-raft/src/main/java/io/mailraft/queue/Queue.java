@@ -210,6 +210,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         new SelectionOperations(
             entries,
             replicas.shardGroups(),
+            replicas.availability()::out,
             (shard, record) ->
                 replicas
                     .shardClient(shard)

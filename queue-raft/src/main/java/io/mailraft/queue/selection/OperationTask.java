@@ -37,6 +37,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +52,9 @@ import org.slf4j.LoggerFactory;
  */
 final class OperationTask {
   private static final Logger LOG = LoggerFactory.getLogger(OperationTask.class);
+
+  /** Last log index of a shard that an operation leaves out. No record has this index. */
+  static final long LEFT_OUT = 0;
 
   /** Maximum number of deliveries in one step of the walk. */
   private static final int PAGE_ROWS = 1_000;
@@ -85,6 +90,9 @@ final class OperationTask {
 
   /** Shards that existed when the operation was created. */
   private List<RaftGroupHandle> shards = List.of();
+
+  /** Those of {@link #shards} that the operation concerns. */
+  private List<RaftGroupHandle> included = List.of();
 
   private long checked;
   private long changed;
@@ -126,8 +134,13 @@ final class OperationTask {
           throw new QueueException(Reason.BUSY, "this node has not opened all shards yet");
         }
         shards = List.copyOf(allShards).subList(0, number);
+        included = new ArrayList<>();
         for (int shard = 0; shard < number; shard++) {
-          awaitApplied(shards.get(shard), operation.get().getLastIndexes(shard));
+          long lastIndex = operation.get().getLastIndexes(shard);
+          if (lastIndex != LEFT_OUT) {
+            awaitApplied(shards.get(shard), lastIndex);
+            included.add(shards.get(shard));
+          }
         }
         if (OperationState.of(operation.get()) == OperationState.COUNTING) {
           count(operation.get());
@@ -189,7 +202,7 @@ final class OperationTask {
   private Predicate<Row> changedBy(OperationRequest parameters) {
     // One read is enough: an operation that becomes pending later was requested after this one.
     Map<DeliveryId, OperationKind> pending = new HashMap<>();
-    for (RaftGroupHandle shard : shards) {
+    for (RaftGroupHandle shard : included) {
       new ShardReader(shard.view())
           .pendingOperations()
           .forEach((delivery, operation) -> pending.put(delivery, operation.getKind()));
@@ -219,7 +232,7 @@ final class OperationTask {
     CreateOperationRequest request = operation.getOperation().getRequest();
     OperationRequest parameters = parameters(request);
     DeliverySelection selection = selection(operation);
-    SelectionWalk walk = new SelectionWalk(shards, selection);
+    SelectionWalk walk = new SelectionWalk(included, selection);
     Predicate<Row> changes = changedBy(parameters);
     QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis());
     boolean countsDelivered =
@@ -259,7 +272,10 @@ final class OperationTask {
     }
     QueueTally.Group total = tally.total("", Optional.empty());
     long runMillis = clock.millis();
-    String notice = Operation.retryNotice(held, scheduled);
+    String notice =
+        Stream.of(Operation.retryNotice(held, scheduled), omission())
+            .filter(text -> !text.isEmpty())
+            .collect(Collectors.joining("; "));
     var _ =
         store.update(
             id,
@@ -293,7 +309,7 @@ final class OperationTask {
     CreateOperationRequest request = operation.getOperation().getRequest();
     OperationRequest parameters = parameters(request);
     DeliverySelection selection = selection(operation);
-    SelectionWalk walk = new SelectionWalk(shards, selection);
+    SelectionWalk walk = new SelectionWalk(included, selection);
     Predicate<Row> changes = changedBy(parameters);
     double rate = rate(operation);
     int batch = (int) Math.clamp(Math.ceil(rate), 1, BATCH);
@@ -339,9 +355,11 @@ final class OperationTask {
     // Deliveries that ended after they were counted are not among the rows above.
     unchanged =
         Math.max(unchanged, operation.getOperation().getMatching() - changed - claimed.size());
+    String omission = omission();
     end(
-        OperationState.DONE,
-        state -> state.setChecked(state.getTotal()).setInDelivery(claimed.size()));
+        omission.isEmpty() ? OperationState.DONE : OperationState.FAILED,
+        state ->
+            state.setChecked(state.getTotal()).setInDelivery(claimed.size()).setError(omission));
     LOG.info(
         "operation on a selection done id={} operation={} changed={} unchanged={} author=\"{}\""
             + " reason=\"{}\"",
@@ -351,6 +369,19 @@ final class OperationTask {
         unchanged,
         request.getAuthor(),
         request.getReason());
+  }
+
+  /** Returns which mail the operation leaves out, and what to do; empty if it leaves out none. */
+  private String omission() {
+    List<String> names =
+        shards.stream()
+            .filter(shard -> !included.contains(shard))
+            .map(RaftGroupHandle::name)
+            .toList();
+    return names.isEmpty()
+        ? ""
+        : "mail in %s is left out because of a missing majority; repeat the operation after the repair, and use \"mailraft suspend\" if this mail must not leave before"
+            .formatted(String.join(", ", names));
   }
 
   private static double rate(StoredOperation operation) {

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * committed.
  *
  * <p>An operation concerns the messages that were accepted before it, which the log index of each
- * shard determines.
+ * shard determines. It leaves out shards that have no majority at that time, and then ends as
+ * failed (I14).
  */
 public final class SelectionOperations implements KeyValueTable.Listener, AutoCloseable {
   /** Maximum number of operations that have not ended. */
@@ -62,6 +64,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   private final OperationStore store;
   private final KeyValueStore entries;
   private final List<RaftGroupHandle> shards;
+  private final Supplier<List<Integer>> shardsOut;
   private final ShardProposer proposer;
   private final InstantSource clock;
   private final BatchPace pace = new BatchPace();
@@ -73,15 +76,18 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
 
   /**
    * @param shards groups of the shards on this node; can grow
+   * @param shardsOut returns the numbers of the shards without a majority
    */
   public SelectionOperations(
       KeyValueStore entries,
       List<RaftGroupHandle> shards,
+      Supplier<List<Integer>> shardsOut,
       ShardProposer proposer,
       InstantSource clock) {
     this.store = new OperationStore(entries);
     this.entries = entries;
     this.shards = shards;
+    this.shardsOut = shardsOut;
     this.proposer = proposer;
     this.clock = clock;
     entries.onChange(OperationStore.NAMESPACE, this);
@@ -121,7 +127,12 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
     }
     StoredOperation.Builder operation =
         StoredOperation.newBuilder().setSpreadMillis(spread.toMillis());
+    List<Integer> out = shardsOut.get();
     for (int shard = 0; shard < shards.size(); shard++) {
+      if (out.contains(shard) && out.size() < shards.size()) {
+        operation.addLastIndexes(OperationTask.LEFT_OUT);
+        continue;
+      }
       // A record without deliveries gets the log index that separates older from newer messages. It
       // also proves that all nodes support the operation.
       DeliveryOperation none = OperationTask.parameters(request).toRecord().build();

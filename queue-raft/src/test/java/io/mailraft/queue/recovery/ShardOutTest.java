@@ -4,6 +4,9 @@ import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.QueueOperation;
+import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.ShardRecoveryPlan;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
@@ -17,6 +20,7 @@ import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
+import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.submit.Upload;
 import java.nio.ByteBuffer;
@@ -54,6 +58,7 @@ final class ShardOutTest {
       await("shard-0 out", () -> queue.health().shardsOut().equals(List.of("shard-0")));
       assertThat(queue.findByIdempotencyKey(key(0, 0))).hasValue(waiting);
       checkShardOneWorks(cluster, queue, 1);
+      checkCancelInShardOne(queue);
 
       cluster.stop("n1");
       await("no replica of shard-0", () -> !queue.zones().containsKey(WAITING));
@@ -64,6 +69,7 @@ final class ShardOutTest {
       List<MessageId> ids = checkShardOneWorks(cluster, restarted, 2);
       assertThatThrownBy(() -> restarted.findByIdempotencyKey(key(0, 0)))
           .isInstanceOf(QueueException.class);
+      checkCancelInShardOne(restarted);
 
       try (EventStream stream = restarted.history().follow(start)) {
         restarted.addClusterEvent(
@@ -199,8 +205,8 @@ final class ShardOutTest {
 
   private static List<MessageId> checkShardOneWorks(QueueCluster cluster, Queue queue, int round)
       throws Exception {
-    await("leader of the control group", () -> queue.groups().getFirst().leader().isPresent());
-    assertThat(queue.notReadyReason()).isEmpty();
+    // On a busy machine, the other groups can have an election, too.
+    await("ready node", () -> queue.notReadyReason().isEmpty());
     assertThat(queue.refusalReason()).isEmpty();
     List<MessageId> ids = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
@@ -216,6 +222,34 @@ final class ShardOutTest {
 
     await("deliveries", () -> ids.stream().allMatch(id -> cluster.deliveredTimes(id, 1) > 0));
     return ids;
+  }
+
+  private static void checkCancelInShardOne(Queue queue) throws Exception {
+    try (Upload upload = queue.begin()) {
+      upload.write(ByteBuffer.wrap(QueueCluster.body(100)));
+      upload.commit(
+          QueueCluster.envelope(),
+          List.of(QueueCluster.recipients(1).getFirst().toBuilder().setZone(WAITING).build()));
+    }
+    SelectionOperations operations = queue.selectionOperations();
+    String id =
+        operations
+            .create(
+                CreateOperationRequest.newBuilder()
+                    .setOperation("cancel")
+                    .setSelection(Selection.newBuilder().addZones(WAITING))
+                    .setAuthor("ann")
+                    .setReason("wrong campaign")
+                    .setRun(true)
+                    .build())
+            .getId();
+    await(
+        "end of the operation",
+        () -> operations.find(id).filter(found -> found.getEndedMillis() > 0).isPresent());
+    QueueOperation ended = operations.find(id).orElseThrow();
+    assertThat(ended.getChanged()).isOne();
+    assertThat(ended.getState()).isEqualTo("failed");
+    assertThat(ended.getError()).startsWith("mail in shard-0 is left out");
   }
 
   /** Returns the messages of the events up to the first one of a message. */
