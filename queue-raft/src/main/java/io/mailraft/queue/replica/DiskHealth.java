@@ -116,13 +116,21 @@ final class DiskHealth {
   }
 
   private void sample() {
-    Set<String> nodes = members.addresses().keySet();
+    List<String> nodes = voters();
     List<HealthReport> others =
         nodes.stream()
             .filter(node -> !node.equals(self))
             .flatMap(node -> reports.of(node).stream())
             .toList();
     latency.sample(nodes.size(), others);
+  }
+
+  /** Returns this node and the other members, except those that are not yet in the majority. */
+  private List<String> voters() {
+    Set<String> joining = members.list().names(Member.State.JOINING);
+    return members.addresses().keySet().stream()
+        .filter(node -> node.equals(self) || !joining.contains(node))
+        .toList();
   }
 
   /** Returns a report of this node with the wait of its disk. */
@@ -162,13 +170,8 @@ final class DiskHealth {
 
   /** Returns why a shard that this node leads must store no mail; empty if it may. */
   Optional<String> lackOfSpace(String group) {
-    // A node that joins is not yet a part of the majority.
-    Set<String> joining = members.list().names(Member.State.JOINING);
     List<String> replicas =
-        members.addresses().keySet().stream()
-            .filter(node -> node.equals(self) || !joining.contains(node))
-            .filter(node -> members.list().hasReplica(node, group))
-            .toList();
+        voters().stream().filter(node -> members.list().hasReplica(node, group)).toList();
     return lackOfSpace(
         replicas,
         node -> node.equals(self) ? space.full() : reports.has(node, FaultCause.DISK_FULL),
