@@ -8,7 +8,6 @@ import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +45,7 @@ final class DrainProgress {
               drains.put(
                   node,
                   message(drain, claims, isLive(state, node), leads(node))
-                      .setStopObstacle(
-                          stopObstacle(node, answers.keySet(), state.drains().keySet()))
+                      .setStopObstacle(stopObstacle(node, answers, state.drains().keySet()))
                       .build());
             });
     return drains;
@@ -57,9 +55,9 @@ final class DrainProgress {
    * Returns why a group would have no majority without a node; empty if all would have one. Other
    * draining nodes do not count, because their operators may stop them at any time.
    *
-   * @param running live nodes that have just answered
+   * @param answers answers of the live nodes
    */
-  private String stopObstacle(String node, Set<String> running, Set<String> draining) {
+  private String stopObstacle(String node, Map<String, NodeAnswer> answers, Set<String> draining) {
     for (GroupState group : queue.groups()) {
       List<String> replicas = queue.members().replicas(group.name());
       if (!replicas.contains(node)) {
@@ -73,7 +71,7 @@ final class DrainProgress {
           others.stream()
               .flatMap(
                   other ->
-                      absence(other, running, draining).map(why -> "; " + other + why).stream())
+                      absence(other, answers, draining).map(why -> "; " + other + why).stream())
               .toList();
       int left = others.size() - missing.size();
       if (left <= replicas.size() / 2) {
@@ -85,16 +83,17 @@ final class DrainProgress {
   }
 
   /** Returns why a node would not help to store mail; empty if it would. */
-  private Optional<String> absence(String node, Set<String> running, Set<String> draining) {
-    if (!running.contains(node)) {
+  private static Optional<String> absence(
+      String node, Map<String, NodeAnswer> answers, Set<String> draining) {
+    NodeAnswer answer = answers.get(node);
+    if (answer == null) {
       return Optional.of(" is not live");
     }
     if (draining.contains(node)) {
       return Optional.of(" drains too");
     }
-    return queue.health().reports().has(node, FaultCause.DISK_FULL)
-        ? Optional.of(" has a nearly full disk")
-        : Optional.empty();
+    String reason = answer.getClaims().getNotReady();
+    return reason.isEmpty() ? Optional.empty() : Optional.of(" is not ready: " + reason);
   }
 
   private static boolean isLive(ClusterState state, String node) {

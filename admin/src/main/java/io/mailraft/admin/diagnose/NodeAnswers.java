@@ -53,7 +53,10 @@ public final class NodeAnswers {
       case CLAIMS ->
           CompletableFuture.completedFuture(
               NodeAnswer.newBuilder()
-                  .setClaims(ClaimsAnswer.newBuilder().setClaims(queue.held()))
+                  .setClaims(
+                      ClaimsAnswer.newBuilder()
+                          .setClaims(queue.held())
+                          .setNotReady(queue.notReadyReason().orElse("")))
                   .build());
       // The queue answers the question about health itself.
       case HEALTH, BODY_NOT_SET ->

@@ -206,7 +206,7 @@ class SickDiskTest {
               entry(run, healthy, healthy)
                   .getDrain()
                   .getStopObstacle()
-                  .contains(sick.id() + " has a nearly full disk"));
+                  .contains(sick.id() + " is not ready: the disk is nearly full"));
       CommandResult.expect(0, healthy, "node", "undrain", healthy.id());
 
       disks.of(second).free();
