@@ -204,13 +204,20 @@ public final class Node implements AutoCloseable {
     this.settings = new SettingsFollower(loaded.settings(), queue, background, this::change);
     this.watchdog =
         new ProgressWatchdog(
-            work,
+            this::reportStall,
             Stream.concat(delivery.eventLoops().stream(), HttpServers.eventLoops().stream())
                 .toList(),
             onFatalError,
             metrics);
     queue.health().faults().watch(FaultCause.STALLED, watchdog::stall);
     this.shedder = new ConnectionShedder(this::clientConnections, metrics);
+  }
+
+  /** Blames the messages in progress for a stall, unless the threads wait for the disk. */
+  private void reportStall() {
+    if (!queue.health().faults().has(FaultCause.DISK_HUNG)) {
+      work.reportStall();
+    }
   }
 
   private DeliveryEngine createDelivery(

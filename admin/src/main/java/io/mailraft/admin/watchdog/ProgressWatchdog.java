@@ -2,7 +2,6 @@ package io.mailraft.admin.watchdog;
 
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.delivery.compute.RunawayThreads;
-import io.mailraft.policy.poison.DeliveryWork;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.lang.management.ManagementFactory;
@@ -43,7 +42,7 @@ public final class ProgressWatchdog implements AutoCloseable {
   /** The process ends after two minutes, because not all service managers check its health. */
   private static final int STALLED_CHECKS_MAX = 240;
 
-  private final DeliveryWork work;
+  private final Runnable onCarriersStalled;
   private final Consumer<Throwable> onFatalError;
   private final Probe carriers;
   private final List<Probe> probes = new ArrayList<>();
@@ -57,14 +56,15 @@ public final class ProgressWatchdog implements AutoCloseable {
   private boolean carriersStalled;
 
   /**
+   * @param onCarriersStalled called when virtual threads stop to run; may block
    * @param onFatalError called if a stall does not end
    */
   public ProgressWatchdog(
-      DeliveryWork work,
+      Runnable onCarriersStalled,
       List<Executor> eventLoops,
       Consumer<Throwable> onFatalError,
       MeterRegistry metrics) {
-    this.work = work;
+    this.onCarriersStalled = onCarriersStalled;
     this.onFatalError = onFatalError;
     BooleanSupplier started = answered(task -> Thread.ofVirtual().name("probe").start(task));
     this.carriers =
@@ -187,7 +187,7 @@ public final class ProgressWatchdog implements AutoCloseable {
     }
     // Work runs on virtual threads and in the pool, which reports its own incidents.
     if (stalled.contains(carriers) && !carriersStalled) {
-      aside(work::reportStall);
+      aside(onCarriersStalled);
     }
     carriersStalled = stalled.contains(carriers);
   }
