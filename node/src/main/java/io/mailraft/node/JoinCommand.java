@@ -122,6 +122,8 @@ final class JoinCommand extends LocalCommand {
     refuseSecondJoin(config);
     Optional<Setting> id = given(loaded, "node.id");
     refuseContradictions(loaded, id);
+    Optional<String> former =
+        JoinedFile.node(file()).filter(node -> replaced.equals(Optional.of(node)));
     String token = readToken();
     DataDirectory.prepare(data);
     try (DataDirectoryLock _ = DataDirectoryLock.take(data)) {
@@ -139,7 +141,8 @@ final class JoinCommand extends LocalCommand {
                       .build(),
                   InstantSource.system(),
                   out::println)
-              .join(token, name.or(() -> id.map(Setting::value)), address, replaced);
+              .join(
+                  token, name.or(() -> id.map(Setting::value)).or(() -> former), address, replaced);
       Set<String> others = new TreeSet<>(received.peers().keySet());
       others.remove(received.node());
       out.println(

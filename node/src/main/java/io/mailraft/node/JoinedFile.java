@@ -26,6 +26,10 @@ final class JoinedFile {
     return settings.resolveSibling(settings.getFileName() + ".joined");
   }
 
+  private static Optional<Path> existing(Optional<Path> settings) {
+    return settings.map(JoinedFile::of).filter(Files::exists);
+  }
+
   /**
    * Returns whether the data directory is that of a node that has joined by token, or that of the
    * first node of such a cluster. The first node has a certificate, and no other peer in its
@@ -77,6 +81,12 @@ final class JoinedFile {
     }
   }
 
+  /** Returns the name in the file; empty if there is no such file. */
+  static Optional<String> node(Optional<Path> settings) throws IOException {
+    Optional<Path> file = existing(settings);
+    return file.isEmpty() ? Optional.empty() : Optional.of(node(file.get()));
+  }
+
   private static String node(Path file) throws IOException {
     return Files.readString(file).strip();
   }
@@ -89,7 +99,7 @@ final class JoinedFile {
    */
   static void check(Optional<Path> settings, MailraftConfig config)
       throws ConfigException, IOException {
-    Optional<Path> file = settings.map(JoinedFile::of).filter(Files::exists);
+    Optional<Path> file = existing(settings);
     if (file.isEmpty() || config.cluster().peers().size() > 1) {
       return;
     }

@@ -121,6 +121,7 @@ public final class Admission implements NodeAdmission {
     Set<String> taken = new HashSet<>();
     while (true) {
       String name = name(request, address, taken);
+      checkOwnAddress(name, request, address);
       tokens.use(secret, key.getEncoded(), name, address);
       try {
         if (name.equals(request.getReplaced()) && isActive(name, address)) {
@@ -145,6 +146,22 @@ public final class Admission implements NodeAdmission {
           throw new RefusedException(String.valueOf(e.getMessage()), e);
         }
       }
+    }
+  }
+
+  /** Checks that a machine that replaces the member of its own name has the address of it. */
+  private void checkOwnAddress(String name, JoinRequest request, HostPort address)
+      throws RefusedException {
+    Optional<HostPort> other =
+        members
+            .member(name)
+            .filter(member -> member.state() == Member.State.ACTIVE)
+            .map(Member::address)
+            .filter(known -> !known.equals(address));
+    if (name.equals(request.getReplaced()) && other.isPresent()) {
+      throw new RefusedException(
+          "node %s has the address %s, not %s; add --address %s, or replace it under another --name"
+              .formatted(name, other.get(), address, other.get()));
     }
   }
 
