@@ -1,5 +1,6 @@
 package io.mailraft.torture;
 
+import io.mailraft.api.client.UnreachableException;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.CheckFailure;
@@ -149,12 +150,15 @@ final class FaultRunner {
   }
 
   private List<NodeProcess> selectTargets(FaultInjection faultInjection)
-      throws InterruptedException, TimeoutException {
+      throws InterruptedException, TimeoutException, UnreachableException {
     if (faultInjection.leader() < 0) {
       return faultInjection.targets().stream().map(number -> cluster.node("n" + number)).toList();
     }
     NodeProcess leader =
         cluster.awaitLeader("shard-" + faultInjection.leader(), timeouts.recovery());
+    if (faultInjection.fault() == FaultKind.SHARD_OUT) {
+      return List.of(leader, follower("shard-" + faultInjection.leader(), leader));
+    }
     if (faultInjection.followers() == 0) {
       return List.of(leader);
     }
@@ -166,5 +170,16 @@ final class FaultRunner {
         .sorted(Comparator.comparing(node -> node == control))
         .limit(faultInjection.followers())
         .toList();
+  }
+
+  /** Returns another node with a replica of a group. */
+  private NodeProcess follower(String group, NodeProcess leader) throws UnreachableException {
+    return cluster.status(leader).getGroupsList().stream()
+        .filter(status -> status.getName().equals(group))
+        .flatMap(status -> status.getReplicasList().stream())
+        .map(cluster::node)
+        .filter(node -> node != leader)
+        .findFirst()
+        .orElseThrow();
   }
 }

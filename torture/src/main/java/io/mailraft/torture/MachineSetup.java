@@ -76,6 +76,9 @@ final class MachineSetup implements AutoCloseable {
     if (NEEDS_CLOCK.contains(fault)) {
       return FakeClock.unavailable();
     }
+    if (fault == FaultKind.SHARD_OUT) {
+      return Optional.of(TortureOptions.SHARD_OUT_NEEDS);
+    }
     if (fault == FaultKind.UPGRADE) {
       return Optional.of("needs an older build (--other DIR)");
     }

@@ -89,7 +89,6 @@ final class Maintenance implements FaultInjector {
       switch (fault) {
         case ADD_SHARD -> {
           shards = Math.max(shards, Math.min(shards + 1, FaultKind.SHARDS_MAX));
-          application.onShardChange();
           log.accept("shards requested: shards=%d confirmed=%b".formatted(shards, addShards()));
         }
         case CHANGE_DOCUMENT -> {
@@ -178,7 +177,6 @@ final class Maintenance implements FaultInjector {
     for (NodeProcess node : cluster.nodes()) {
       Await.until(timeouts.recovery(), node.id() + " uses all shards", () -> hasAllShards(node));
     }
-    application.onShardChange();
   }
 
   private boolean hasAllShards(NodeProcess node) {
@@ -193,7 +191,10 @@ final class Maintenance implements FaultInjector {
   private void awaitEqualReplicas() throws InterruptedException, TimeoutException {
     testBed.clients().pause(timeouts.recovery());
     findings.addAll(
-        ReplicaCheck.findings(cluster, cluster.nodes().size() * (shards + 1), timeouts.settled()));
+        ReplicaCheck.findings(
+            cluster,
+            testBed.options().totalReplicas(cluster.nodes().size(), shards),
+            timeouts.settled()));
     log.accept("clients paused: openDeliveries=" + testBed.ledger().open());
   }
 

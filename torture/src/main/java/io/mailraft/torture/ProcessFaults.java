@@ -39,6 +39,7 @@ final class ProcessFaults {
       Consumer<String> log) {
     Map<FaultKind, FaultInjector> injectors = new EnumMap<>(MachineFaults.of(setup));
     injectors.put(FaultKind.KILL, new Kill());
+    injectors.put(FaultKind.SHARD_OUT, new Kill());
     injectors.put(FaultKind.FREEZE, new Freeze(disruptions));
     injectors.put(FaultKind.STOP, new Stop());
     injectors.put(FaultKind.SINK_BUSY, new SinkFault(sink::busy));

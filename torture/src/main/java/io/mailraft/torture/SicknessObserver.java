@@ -67,10 +67,10 @@ final class SicknessObserver {
       if (checksRate) {
         application.fillThrottle(Duration.ofMillis(injection.millis()));
       }
-      sample(members, suspects, check, samples, injection.millis() / 2);
+      sample(members, suspects, fault, check, samples, injection.millis() / 2);
       injector.onHalfTime(targets);
       long halfTimeNanos = System.nanoTime();
-      sample(members, suspects, check, samples, injection.millis() / 2);
+      sample(members, suspects, fault, check, samples, injection.millis() / 2);
       if (checksRate) {
         log.accept(
             "rate of the throttle: %d %%".formatted(application.checkRateSince(halfTimeNanos)));
@@ -89,6 +89,7 @@ final class SicknessObserver {
   private void sample(
       List<NodeProcess> members,
       Set<String> suspects,
+      FaultKind fault,
       SickNodeCheck check,
       ExecutorService samples,
       long millis)
@@ -97,16 +98,17 @@ final class SicknessObserver {
     while (System.nanoTime() - end < 0) {
       for (NodeProcess node : members) {
         boolean suspect = suspects.contains(node.id());
-        samples.execute(() -> sample(node, suspect, check));
+        samples.execute(() -> sample(node, suspect, fault, check));
       }
       TortureRun.sleep(INTERVAL_MILLIS);
     }
   }
 
-  private void sample(NodeProcess node, boolean suspect, SickNodeCheck check) {
+  private void sample(NodeProcess node, boolean suspect, FaultKind fault, SickNodeCheck check) {
     try {
-      application.probe(
-          node, suspect && cluster.httpStatus(node, "/readyz") == 200, check::onProbe);
+      boolean ready = suspect && cluster.httpStatus(node, "/readyz") == 200;
+      // A request is refused if its idempotency key belongs to a shard that is out.
+      application.probe(node, ready, fault != FaultKind.SHARD_OUT, check::onProbe);
       if (!suspect) {
         status(node).ifPresent(status -> check.onStatus(status, System.nanoTime()));
       }

@@ -79,6 +79,7 @@ final class TestBed implements AutoCloseable {
                   .withAdditionalNodes(options.additionalNodes())
                   .withLauncher(builds)
                   .withShards(options.shards())
+                  .withReplicas(options.replicas())
                   .withSink(new InetSocketAddress(address, sink.port()))
                   .withSettings(settings(setup, servers))
                   .withEnvironments(setup.environments())

@@ -38,6 +38,8 @@ public record TortureOptions(
     Optional<FaultPlan> plan,
     Timeouts timeouts,
     Optional<Path> other) {
+  static final String SHARD_OUT_NEEDS = "needs a run of its own, with --nodes 5 --shards 3";
+
   private static final int PLAN_SECONDS_MAX = 600;
 
   public TortureOptions {
@@ -58,6 +60,10 @@ public record TortureOptions(
             "the fault %s needs --load %s"
                 .formatted(fault.label(), load == LoadKind.ALL ? "smtp" : "all"));
       }
+    }
+    // The other faults take for granted that each node has each shard.
+    if (faults.contains(FaultKind.SHARD_OUT) && (faults.size() > 1 || nodes < 5 || shards < 2)) {
+      throw new IllegalArgumentException("the fault shard-out " + SHARD_OUT_NEEDS);
     }
     if (!plan.map(FaultPlan::faults).orElse(Set.of()).stream().allMatch(faults::contains)) {
       throw new IllegalArgumentException(
@@ -131,6 +137,16 @@ public record TortureOptions(
     return faults.stream().anyMatch(FaultKind::changesMembers)
         ? PlannedMembers.additionalNodes(nodes)
         : 0;
+  }
+
+  /** Returns the value of {@code cluster.replicas}. */
+  int replicas() {
+    return faults.contains(FaultKind.SHARD_OUT) ? 3 : 5;
+  }
+
+  /** Returns the number of replicas of the control group and all shards together. */
+  int totalReplicas(int members, int presentShards) {
+    return members + presentShards * Math.min(members, replicas());
   }
 
   /** Returns the highest number of shards that the run can reach. */

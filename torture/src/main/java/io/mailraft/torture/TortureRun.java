@@ -357,7 +357,8 @@ final class TortureRun {
         ReplicaCheck.openDeliveries(
             cluster, completed ? timeouts.settled() : Duration.ofSeconds(1)));
     findings.addAll(
-        ReplicaCheck.findings(cluster, cluster.nodes().size() * (shards + 1), timeouts.settled()));
+        ReplicaCheck.findings(
+            cluster, options.totalReplicas(cluster.nodes().size(), shards), timeouts.settled()));
     leadership.stop();
     for (NodeProcess node : cluster.nodes()) {
       if (node.isAlive()) {

@@ -84,9 +84,6 @@ public final class Application implements AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Semaphore inProgress = new Semaphore(MESSAGES_IN_PROGRESS_MAX);
 
-  /** Number of beginnings and ends of additions of shards. It is odd during an addition. */
-  private final AtomicInteger shardChanges = new AtomicInteger();
-
   /** Number of batches of throttled mail that were submitted before their turn. */
   private final AtomicInteger earlyBatches = new AtomicInteger();
 
@@ -144,11 +141,6 @@ public final class Application implements AutoCloseable {
   /** Returns whether the receivers have seen the effect of a revision of the cluster document. */
   public boolean hasTakenEffect(int revision) {
     return servers.receivers().hasSeenRevision(revision);
-  }
-
-  /** Records the beginning or the end of an addition of shards. */
-  public void onShardChange() {
-    shardChanges.incrementAndGet();
   }
 
   private synchronized void execute(Task task) {
@@ -212,7 +204,7 @@ public final class Application implements AutoCloseable {
   }
 
   private void send(MailKind kind) throws InterruptedException {
-    Submission submission = new Submission(kind);
+    Submission submission = new Submission(kind, true);
     String id = submission.repeatUntilAccepted();
     MailRecord record = submission.record;
     switch (kind) {
@@ -275,15 +267,18 @@ public final class Application implements AutoCloseable {
    * Submits a probe to one node in the background.
    *
    * @param ready whether the node is ready at present
+   * @param hasKey whether the request has an idempotency key
    */
-  public void probe(NodeProcess node, boolean ready, Consumer<SickNodeCheck.Probe> results) {
+  public void probe(
+      NodeProcess node, boolean ready, boolean hasKey, Consumer<SickNodeCheck.Probe> results) {
     execute(
         () -> {
           Submission submission =
               new Submission(
                   ThreadLocalRandom.current().nextBoolean()
                       ? MailKind.PROBE
-                      : MailKind.POOLED_PROBE);
+                      : MailKind.POOLED_PROBE,
+                  hasKey);
           MailRecord record = submission.record;
           long sentNanos = System.nanoTime();
           Optional<String> accepted = submission.attempt(node);
@@ -315,12 +310,12 @@ public final class Application implements AutoCloseable {
     private final MailRecord record;
     private final TestMessage message;
     private final String json;
-    private final int shardChangesBefore = shardChanges.get();
-    private boolean accepted;
-    private boolean inDoubt;
+    private final Optional<String> key;
+    private Optional<String> acceptedId = Optional.empty();
 
-    Submission(MailKind kind) {
+    Submission(MailKind kind, boolean hasKey) {
       record = servers.records().create(kind);
+      key = hasKey ? Optional.of(record.id()) : Optional.empty();
       String sender = record.id() + "@" + Receivers.SENDER_DOMAIN;
       String recipient = servers.receivers().addRecipient(record);
       String content =
@@ -354,18 +349,18 @@ public final class Application implements AutoCloseable {
     }
 
     Optional<String> attempt(NodeProcess node) throws InterruptedException {
-      Optional<String> id = client.submit(node, record.id(), json);
-      inDoubt |= id.isEmpty() && !accepted;
-      // The documented exception: while a shard is added, a repetition can overtake its request.
-      if (inDoubt && (shardChangesBefore % 2 == 1 || shardChangesBefore != shardChanges.get())) {
-        inDoubt = false;
+      if (key.isEmpty() && acceptedId.isPresent()) {
+        return acceptedId;
+      }
+      Optional<String> id = client.submit(node, key, json);
+      if (id.isEmpty() && key.isEmpty()) {
         record.allowCopies();
         if (record.kind().mustArrive()) {
           ledger.inDoubt(message);
         }
       }
       if (id.isPresent()) {
-        accepted = true;
+        acceptedId = id;
         record.onAccepted(id.get(), System.nanoTime());
         if (record.kind().mustArrive()) {
           ledger.accepted(message);

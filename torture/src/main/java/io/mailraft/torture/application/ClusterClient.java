@@ -39,20 +39,21 @@ public final class ClusterClient implements AutoCloseable {
   }
 
   /** Submits a message, and returns its id. Empty if the node has not accepted it. */
-  Optional<String> submit(NodeProcess node, String key, String json) throws InterruptedException {
+  Optional<String> submit(NodeProcess node, Optional<String> key, String json)
+      throws InterruptedException {
     URI address =
         URI.create(
             "http://%s:%d/v1/messages"
                 .formatted(node.http().getAddress().getHostAddress(), node.http().getPort()));
-    HttpRequest request =
+    HttpRequest.Builder request =
         HttpRequest.newBuilder(address)
             .timeout(TIMEOUT)
             .header("Content-Type", "application/json")
-            .header("Idempotency-Key", key)
-            .POST(HttpRequest.BodyPublishers.ofString(json))
-            .build();
+            .POST(HttpRequest.BodyPublishers.ofString(json));
+    key.ifPresent(value -> request.header("Idempotency-Key", value));
     try {
-      HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> response =
+          http.send(request.build(), HttpResponse.BodyHandlers.ofString());
       Matcher id = MESSAGE_ID.matcher(response.body());
       if (response.statusCode() == 202 && id.find()) {
         return Optional.of(id.group(1));

@@ -74,8 +74,8 @@ public final class MailRecord {
   }
 
   /**
-   * Records that the cluster may have stored the message twice, because a request was repeated
-   * while a shard was added. The checks that need a single copy are then skipped.
+   * Records that the cluster may have stored the message twice, because a request without an
+   * idempotency key has failed. The checks that need a single copy are then skipped.
    */
   public synchronized void allowCopies() {
     copiesPossible = true;

@@ -21,6 +21,9 @@ public final class SickNodeCheck {
   /** Time within which the other nodes accept mail again. */
   public static final Duration ACCEPT_MAX = Duration.ofSeconds(15);
 
+  /** Cause of a fault that the status shows only by the missing lease of its nodes. */
+  public static final String NOT_LIVE = "not-live";
+
   /** Longest submission that shows a node in service. Slower ones wait for a sick node. */
   private static final Duration PROMPT = Duration.ofSeconds(3);
 
@@ -100,7 +103,8 @@ public final class SickNodeCheck {
         }
         // Different settings are a notice, not a fault.
         if (status.getNoticesList().stream()
-            .anyMatch(notice -> notice.startsWith(cause) && notice.contains(node.getName()))) {
+                .anyMatch(notice -> notice.startsWith(cause) && notice.contains(node.getName()))
+            || (cause.equals(NOT_LIVE) && !node.getLive())) {
           namedNanos.putIfAbsent(node.getName() + ":" + cause, nanos);
           named = true;
         }

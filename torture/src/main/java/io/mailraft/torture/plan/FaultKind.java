@@ -1,6 +1,7 @@
 package io.mailraft.torture.plan;
 
 import io.mailraft.torture.check.LeadershipMonitor;
+import io.mailraft.torture.check.SickNodeCheck;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -103,6 +104,8 @@ public enum FaultKind {
    * the time, it is also disconnected from them.
    */
   LEASE_TERM,
+  /** Two of the three replicas of a shard are killed. Another shard keeps its majority. */
+  SHARD_OUT,
   /** Every fdatasync and fsync of all nodes takes an additional 600 ms. No node is sick. */
   ALL_DISKS_SLOW,
   /**
@@ -171,6 +174,7 @@ public enum FaultKind {
       case LINK_CUT, LINK_ONE_WAY -> "link-cut";
       case WRONG_CLOCK -> "wrong-clock";
       case LEASE_TERM -> "cluster.leaseTerm";
+      case SHARD_OUT -> SickNodeCheck.NOT_LIVE;
       default -> "";
     };
   }
@@ -194,7 +198,7 @@ public enum FaultKind {
    * report outcomes.
    */
   public boolean endsProcesses() {
-    return EnumSet.of(KILL, STOP, WIPE, POWER_CUT, UPGRADE).contains(this);
+    return EnumSet.of(KILL, STOP, WIPE, POWER_CUT, UPGRADE, SHARD_OUT).contains(this);
   }
 
   /** Returns whether the fault is a change by an operator: a join, a removal or a drain. */

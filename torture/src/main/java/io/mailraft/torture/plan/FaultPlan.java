@@ -152,7 +152,7 @@ public record FaultPlan(List<Round> rounds) {
     }
     Optional<FileDamage> fileDamage = fileDamage(random, fault);
     // A sick leader harms more than a sick follower.
-    if (choice < (fault.isSickness() ? 6 : 4)) {
+    if (fault == FaultKind.SHARD_OUT || choice < (fault.isSickness() ? 6 : 4)) {
       return new FaultInjection(fault, List.of(), random.nextInt(shards), 0, 0, millis, fileDamage);
     }
     int targets =
