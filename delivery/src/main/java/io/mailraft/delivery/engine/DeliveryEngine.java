@@ -64,6 +64,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -266,6 +268,16 @@ public final class DeliveryEngine implements AutoCloseable {
     zones.forEach(
         (name, zone) -> zone.proxyFailure().ifPresent(reply -> failures.put(name, reply.text())));
     return failures;
+  }
+
+  /**
+   * Returns the zones whose connections a spare node should get, because this node may be unable to
+   * use them.
+   */
+  public SortedSet<String> lentZones() {
+    SortedSet<String> lent = new TreeSet<>(resources.reachability().lentZones());
+    lent.addAll(zonesWithoutSource().keySet());
+    return lent;
   }
 
   /**

@@ -145,7 +145,7 @@ public final class ConnectionCheck {
       return true;
     }
     List<Witness> reported =
-        others.serving(zone).stream()
+        others.witnesses(zone).stream()
             .flatMap(peer -> peer.contacts().stream().map(one -> new Witness(peer.name(), one)))
             .toList();
     suspicion.witness = witness(suspicion, reported);
@@ -155,8 +155,9 @@ public final class ConnectionCheck {
       return true;
     }
     Stream<Contact> recent =
-        Stream.concat(reported.stream().map(Witness::contact), own.all(nowNanos).stream())
-            .filter(contact -> contact.zone().equals(zone))
+        Stream.concat(
+                reported.stream().map(Witness::contact),
+                own.all(nowNanos).stream().filter(contact -> contact.zone().equals(zone)))
             .sorted(Comparator.comparingLong(contact -> nowNanos - contact.nanos()));
     suspicion.tests =
         Stream.concat(Stream.of(suspicion.witness.get().contact()), recent)
@@ -189,6 +190,7 @@ public final class ConnectionCheck {
 
   private static boolean failedLater(Witness latest, Witness earlier) {
     return latest.node().equals(earlier.node())
+        && latest.contact().zone().equals(earlier.contact().zone())
         && latest.contact().receiver().equals(earlier.contact().receiver())
         && latest.contact().host().isEmpty();
   }

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.reach;
 
 import java.util.List;
+import java.util.Optional;
 
 /** View of the other nodes. Called under the engine's locks, so it must not block. */
 @FunctionalInterface
@@ -15,4 +16,20 @@ public interface OtherNodes {
 
   /** Returns the other nodes that serve a zone, except those that reach no receivers. */
   List<Peer> serving(String zone);
+
+  /**
+   * Returns the nodes whose results can show that a receiver of a zone works. Their contacts
+   * include other zones with the same next hop, because one node alone can serve a zone.
+   */
+  default List<Peer> witnesses(String zone) {
+    return serving(zone);
+  }
+
+  /**
+   * Returns the node that gets the connections of this node in a zone if this node lends them. Only
+   * a zone with too few connections for all of its nodes has such a node.
+   */
+  default Optional<Peer> spare(String zone) {
+    return Optional.empty();
+  }
 }

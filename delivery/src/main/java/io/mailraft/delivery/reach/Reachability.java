@@ -1,10 +1,14 @@
 package io.mailraft.delivery.reach;
 
+import com.google.common.collect.Sets;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -16,6 +20,9 @@ public final class Reachability {
   private final ContactTable contacts = new ContactTable();
   private final ConnectionCheck connections;
   private final ResolverCheck resolver;
+
+  /** Time of the last handover to a spare node, by zone. */
+  private final Map<String, Long> lentNanos = new ConcurrentHashMap<>();
 
   /** Used only by {@link #check}. */
   private boolean wasSick;
@@ -48,21 +55,50 @@ public final class Reachability {
   }
 
   /**
-   * Returns a node that may reach a receiver; empty if no other node serves the zone, or if none of
-   * them gets an answer.
+   * Returns a node that may reach a receiver, preferably one that has connections; empty if no
+   * other node can serve the zone, or if none of them gets an answer.
    */
   public OptionalInt otherNode(String zone, String receiver) {
     List<OtherNodes.Peer> candidates =
         others.serving(zone).stream().filter(peer -> !hasFailed(peer, receiver)).toList();
-    return candidates.isEmpty()
-        ? OptionalInt.empty()
-        : OptionalInt.of(
-            candidates.get(ThreadLocalRandom.current().nextInt(candidates.size())).number());
+    if (candidates.isEmpty()) {
+      return others.spare(zone).stream()
+          .filter(peer -> !hasFailed(peer, receiver))
+          .mapToInt(OtherNodes.Peer::number)
+          .findAny();
+    }
+    // A second node can be blocked, too, before its tests have shown it.
+    List<OtherNodes.Peer> working =
+        candidates.stream().filter(peer -> !hasFailedLast(peer)).toList();
+    List<OtherNodes.Peer> best = working.isEmpty() ? candidates : working;
+    return OptionalInt.of(best.get(ThreadLocalRandom.current().nextInt(best.size())).number());
+  }
+
+  private static boolean hasFailedLast(OtherNodes.Peer peer) {
+    return peer.contacts().stream()
+        .reduce((one, other) -> other.nanos() - one.nanos() > 0 ? other : one)
+        .filter(newest -> newest.host().isEmpty())
+        .isPresent();
   }
 
   private static boolean hasFailed(OtherNodes.Peer peer, String receiver) {
     return peer.contacts().stream()
         .anyMatch(contact -> contact.host().isEmpty() && contact.receiver().equals(receiver));
+  }
+
+  /** Called when deliveries leave for a node. A spare node also needs connections for them. */
+  public void onHandover(String zone, int node, long nowNanos) {
+    if (others.spare(zone).filter(peer -> peer.number() == node).isPresent()) {
+      lentNanos.put(zone, nowNanos);
+    }
+  }
+
+  /**
+   * Returns the zones whose connections this node leaves to a spare node: for a minute after a
+   * handover to it, and while this node is sick.
+   */
+  public Set<String> lentZones() {
+    return Sets.union(lentNanos.keySet(), connections.sickZones()).immutableCopy();
   }
 
   /** Returns the recent results of this node, for the other nodes. */
@@ -96,6 +132,9 @@ public final class Reachability {
     wasSick = isSick;
     if (hasRecovered) {
       contacts.forgetFailures();
+    }
+    if (!isSick) {
+      lentNanos.values().removeIf(since -> nowNanos - since >= ContactTable.FAILURE_KEPT.toNanos());
     }
     return hasRecovered;
   }

@@ -6,7 +6,6 @@ import io.mailraft.delivery.reach.Reachability;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -88,15 +87,24 @@ final class Handovers {
       long nowNanos,
       PendingOutcomes outcomes) {
     OptionalInt node = reachability.onNoAnswer(zone, receiver, nowNanos);
-    List<ActiveClaim> left = new ArrayList<>(0);
-    for (ActiveClaim claim : claims) {
-      if (node.isPresent() && mayLeave(claim)) {
-        outcomes.handedOver(claim, node.getAsInt(), reason);
-      } else {
-        left.add(claim);
-      }
+    if (node.isEmpty()) {
+      return claims;
     }
-    return left;
+    send(claims.stream().filter(Handovers::mayLeave).toList(), node.getAsInt(), reason, outcomes);
+    return claims.stream().filter(claim -> !mayLeave(claim)).toList();
+  }
+
+  private void send(
+      List<ActiveClaim> claims, int node, SmtpReply reason, PendingOutcomes outcomes) {
+    if (!claims.isEmpty()) {
+      reachability.onHandover(zone, node, System.nanoTime());
+      claims.forEach(claim -> outcomes.handedOver(claim, node, reason));
+    }
+  }
+
+  /** Returns whether this node leaves its connections of the zone to a spare node. */
+  boolean lendsConnections() {
+    return reachability.lentZones().contains(zone);
   }
 
   private static boolean mayLeave(ActiveClaim claim) {
@@ -132,9 +140,7 @@ final class Handovers {
     onFailure(domain, reason, nowNanos);
     OptionalInt node = reachability.onNoAnswer(zone, domain, nowNanos);
     if (node.isPresent()) {
-      claims.stream()
-          .filter(isOverdue)
-          .forEach(claim -> outcomes.handedOver(claim, node.getAsInt(), reason));
+      send(claims.stream().filter(isOverdue).toList(), node.getAsInt(), reason, outcomes);
       claims.removeIf(isOverdue);
     }
   }
@@ -171,8 +177,7 @@ final class Handovers {
       return Optional.empty();
     }
     Silence silence = new Silence(claim -> isOverdue(claim, silentNanos, nowNanos), reason);
-    site.takeIf(silence.isOverdue())
-        .forEach(claim -> outcomes.handedOver(claim, node.getAsInt(), reason));
+    send(site.takeIf(silence.isOverdue()), node.getAsInt(), reason, outcomes);
     return Optional.of(silence);
   }
 

@@ -594,6 +594,7 @@ public final class Zone
         changes.moving().forEach(moving -> outcomes.returned(List.of(moving.claim()), reason));
         outcomes.returned(drainAll(), reason);
         claimLimiter.freeAll();
+        connections.endAttemptsIfLent();
       } else {
         applySiteChanges(changes, now, outcomes);
       }

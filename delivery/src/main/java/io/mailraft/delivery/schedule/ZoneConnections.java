@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Connections of one zone and what they do next. Guarded by the zone's lock.
@@ -412,9 +413,9 @@ final class ZoneConnections {
         });
   }
 
-  /** Starts a connection without mail to a host; empty if this node does not serve the zone. */
+  /** Starts a connection without mail to a host; empty if this node cannot serve the zone. */
   Optional<CompletableFuture<ConnectionCheck.Result>> test(String host, List<Source> sources) {
-    if (closedReason().isPresent() || sources.isEmpty()) {
+    if ((closedReason().isPresent() && !hasLentAll()) || sources.isEmpty()) {
       return Optional.empty();
     }
     ZoneConfig zone = sites.plan().config();
@@ -431,6 +432,28 @@ final class ZoneConnections {
                 false),
             sources.get(ThreadLocalRandom.current().nextInt(sources.size())),
             resources.loops().next()));
+  }
+
+  private boolean hasLentAll() {
+    return closedReason().equals(Optional.of(UNSERVED)) && handovers.lendsConnections();
+  }
+
+  /**
+   * Ends the attempts to connect if a spare node waits for their share of the limit. With dropped
+   * packets, they would last for minutes.
+   */
+  void endAttemptsIfLent() {
+    if (hasLentAll()) {
+      forEachAttempt(ConnectionAttempt::giveWay);
+    }
+  }
+
+  private void forEachAttempt(Consumer<ConnectionAttempt> action) {
+    for (Site site : sites.all()) {
+      for (SiteSource siteSource : site.siteSources().values()) {
+        siteSource.attempts().forEach(action);
+      }
+    }
   }
 
   /**
@@ -451,11 +474,7 @@ final class ZoneConnections {
         connection.execute(() -> connection.lose(ADDRESS_LEFT, false));
       }
     }
-    for (Site site : sites.all()) {
-      for (SiteSource siteSource : site.siteSources().values()) {
-        siteSource.attempts().forEach(ConnectionAttempt::endIfAddressHasLeft);
-      }
-    }
+    forEachAttempt(ConnectionAttempt::endIfAddressHasLeft);
   }
 
   private void open(SiteSource siteSource, ConnectionCharge charge, boolean alone) {

@@ -1,19 +1,25 @@
 package io.mailraft.node.adapter;
 
 import io.mailraft.api.link.ReceiverContact;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.reach.Contact;
 import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.delivery.reach.Reachability;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Assignments;
+import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Adapter between delivery and the health reports, which list the receivers of each node. */
 public final class ReachabilityAdapter implements OtherNodes {
@@ -49,26 +55,59 @@ public final class ReachabilityAdapter implements OtherNodes {
 
   @Override
   public List<Peer> serving(String zone) {
-    HealthReports reports = queue.health().reports();
-    return queue.assignment().stream()
-        .flatMap(
-            assignment -> assignment.assignments().zones().getOrDefault(zone, List.of()).stream())
-        .filter(share -> share.connections() > 0)
-        .map(Assignments.Share::node)
-        .filter(node -> !node.equals(self) && reports.unreachedZones(node, Set.of(zone)).isEmpty())
-        .filter(node -> !reports.haveNoSource(List.of(node), zone))
-        .flatMap(node -> Optional.ofNullable(queue.cluster().nodes().get(node)).stream())
-        .map(node -> peer(node, zone, reports))
+    return peers(
+            zone,
+            assignments()
+                .flatMap(all -> all.zones().getOrDefault(zone, List.of()).stream())
+                .filter(share -> share.connections() > 0)
+                .map(Assignments.Share::node))
         .toList();
   }
 
-  private static Peer peer(NodeRecord node, String zone, HealthReports reports) {
+  @Override
+  public Optional<Peer> spare(String zone) {
+    return peers(zone, assignments().flatMap(all -> all.spareNode(zone).stream())).findAny();
+  }
+
+  @Override
+  public List<Peer> witnesses(String zone) {
+    Map<String, ZoneConfig> zones = queue.settings().orElse(ClusterDocumentSettings.NONE).zones();
+    ZoneConfig own = zones.get(zone);
+    if (own == null) {
+      return List.of();
+    }
+    Set<String> similar =
+        zones.values().stream()
+            .filter(other -> other.host().equals(own.host()) && other.port() == own.port())
+            .map(ZoneConfig::name)
+            .collect(Collectors.toSet());
+    return queue.cluster().nodes().values().stream()
+        .filter(node -> !node.name().equals(self))
+        .map(node -> peer(node, similar, queue.health().reports()))
+        .toList();
+  }
+
+  private Stream<Assignments> assignments() {
+    return queue.assignment().stream().map(NodeAssignment::assignments);
+  }
+
+  /** Returns those of some nodes that can take over deliveries of a zone. */
+  private Stream<Peer> peers(String zone, Stream<String> nodes) {
+    HealthReports reports = queue.health().reports();
+    return nodes
+        .filter(node -> !node.equals(self) && reports.unreachedZones(node, Set.of(zone)).isEmpty())
+        .filter(node -> !reports.haveNoSource(List.of(node), zone))
+        .flatMap(node -> Optional.ofNullable(queue.cluster().nodes().get(node)).stream())
+        .map(node -> peer(node, Set.of(zone), reports));
+  }
+
+  private static Peer peer(NodeRecord node, Set<String> zones, HealthReports reports) {
     List<Contact> contacts =
         reports.timed(node.name()).stream()
             .flatMap(
                 timed ->
                     timed.report().getContactsList().stream()
-                        .filter(contact -> contact.getZone().equals(zone))
+                        .filter(contact -> zones.contains(contact.getZone()))
                         .map(contact -> contact(contact, timed.requestedNanos())))
             .toList();
     return new Peer(node.number(), node.name(), contacts);

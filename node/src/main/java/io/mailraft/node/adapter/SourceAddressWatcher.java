@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Task that checks which source addresses this machine has, and passes changes to delivery and to
  * the cluster. The node owns those of {@code node.addresses} and of all pools that its machine has.
+ * The announcement also names the zones in which the node does not want connections.
  */
 public final class SourceAddressWatcher {
   private static final Logger LOG = LoggerFactory.getLogger(SourceAddressWatcher.class);
@@ -98,6 +99,7 @@ public final class SourceAddressWatcher {
             .addAllSources(poolOnly)
             .addAllPoolOnlySources(poolOnly)
             .addAllAbsentSources(texts(listed.stream().filter(absent::contains)))
+            .addAllLentZones(delivery.lentZones())
             .build());
     faults.review(queue.cluster().nodes(), Set.copyOf(texts(ofPools.stream())), System.nanoTime());
   }

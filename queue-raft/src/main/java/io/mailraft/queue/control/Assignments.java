@@ -4,9 +4,11 @@ import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +43,9 @@ public final class Assignments {
   /** Sources that zones without a pool do not use: those of pools, and suspended ones. */
   private final Set<String> excludedSources;
 
+  /** First spare node of each zone that has one. */
+  private final Map<String, String> spareNodes = new HashMap<>();
+
   private final long turn;
 
   /**
@@ -52,7 +57,11 @@ public final class Assignments {
    */
   public record Share(String node, List<PoolSource> sources, int connections) {}
 
-  private record Candidate(String node, List<PoolSource> sources, double weight) {}
+  private record Candidate(NodeRecord record, List<PoolSource> sources, double weight) {
+    String node() {
+      return record.name();
+    }
+  }
 
   /** No node serves any zone. */
   static final Assignments NONE =
@@ -202,7 +211,7 @@ public final class Assignments {
                       .filter(source -> !isSuspended(source, view))
                       .toList();
               if (pool.isEmpty() && hasOwnAddress(node) && !excludedSources.contains(name)) {
-                candidates.add(new Candidate(name, List.of(), 1));
+                candidates.add(new Candidate(node, List.of(), 1));
               } else if (!own.isEmpty()) {
                 // If several nodes have an address, its weight is divided between them.
                 double weight =
@@ -211,7 +220,7 @@ public final class Assignments {
                             source ->
                                 (double) source.weight() / deliveringOwners(source.id(), view))
                         .sum();
-                candidates.add(new Candidate(name, own, weight));
+                candidates.add(new Candidate(node, own, weight));
               }
             });
     return candidates;
@@ -254,7 +263,7 @@ public final class Assignments {
    * Divides the connections of a zone by weight. The remainder goes to the nodes with the largest
    * fractions.
    */
-  private static List<Share> split(ZoneConfig zone, List<Candidate> candidates) {
+  private List<Share> split(ZoneConfig zone, List<Candidate> candidates) {
     double sum = candidates.stream().mapToDouble(Candidate::weight).sum();
     Map<String, Integer> parts = new HashMap<>();
     Map<String, Double> remainders = new HashMap<>();
@@ -277,12 +286,41 @@ public final class Assignments {
     for (int i = 0; i < left && i < order.size(); i++) {
       parts.merge(order.get(i), 1, Integer::sum);
     }
+    Set<String> lenders =
+        candidates.stream()
+            .filter(one -> one.record().addresses().getLentZonesList().contains(zone.name()))
+            .map(Candidate::node)
+            .collect(Collectors.toSet());
+    lend(parts, order, lenders).ifPresent(node -> spareNodes.put(zone.name(), node));
     return candidates.stream()
         .map(
             candidate ->
                 new Share(
                     candidate.node(), candidate.sources(), parts.getOrDefault(candidate.node(), 0)))
         .toList();
+  }
+
+  /**
+   * Moves the connections of each lender to a node that has none, as long as there is one. The sum
+   * stays the same.
+   *
+   * @param parts connections by node; changed by this method
+   * @return the node that the next lender would get
+   */
+  private static Optional<String> lend(
+      Map<String, Integer> parts, List<String> order, Set<String> lenders) {
+    Deque<String> spare =
+        order.stream()
+            .filter(node -> parts.getOrDefault(node, 0) == 0 && !lenders.contains(node))
+            .collect(Collectors.toCollection(ArrayDeque::new));
+    for (String node : order) {
+      int connections = parts.getOrDefault(node, 0);
+      if (lenders.contains(node) && connections > 0 && !spare.isEmpty()) {
+        parts.put(spare.removeFirst(), connections);
+        parts.put(node, 0);
+      }
+    }
+    return Optional.ofNullable(spare.peekFirst());
   }
 
   /**
@@ -303,6 +341,14 @@ public final class Assignments {
     return zones.getOrDefault(zone, List.of()).stream()
         .filter(share -> share.node().equals(node))
         .findFirst();
+  }
+
+  /**
+   * Returns the node that gets connections of a zone if another node lends them; empty if all nodes
+   * of the zone have connections or lend them.
+   */
+  public Optional<String> spareNode(String zone) {
+    return Optional.ofNullable(spareNodes.get(zone));
   }
 
   /**

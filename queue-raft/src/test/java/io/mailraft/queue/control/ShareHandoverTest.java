@@ -127,6 +127,35 @@ final class ShareHandoverTest {
         .containsExactly(2, 2, 2, 0);
   }
 
+  private static NodeRecord lender(int number, String zone) {
+    return new NodeRecord(
+        number, "n" + number, 1, 5, NodeAddresses.newBuilder().addLentZones(zone).build());
+  }
+
+  @Test
+  void i14_lent_connections_go_to_the_spare_node_until_none_is_left() {
+    ClusterDocumentSettings settings = settings(zone("small", 1), zone("large", 30));
+    NodeRecord[] nodes = {node(1, 5), node(2, 5), node(3, 5)};
+    Assignments assignments = Assignments.of(view(1, nodes), settings);
+    assertThat(assignments.spareNode("large")).isEmpty();
+    String first = holder(assignments);
+    for (int lenders = 1; lenders <= nodes.length; lenders++) {
+      String next = assignments.spareNode("small").orElse(first);
+      int number = Integer.parseInt(holder(assignments).substring(1));
+      nodes[number - 1] = lender(number, "small");
+      assignments = Assignments.of(view(1, nodes), settings);
+      assertThat(holder(assignments)).isEqualTo(next).isNotEqualTo("n" + number);
+      assertThat(connections(assignments, "large", "n" + number)).isEqualTo(10);
+    }
+    assertThat(holder(assignments)).as("all nodes lend").isEqualTo(first);
+  }
+
+  private static String holder(Assignments assignments) {
+    List<Assignments.Share> shares = assignments.zones().getOrDefault("small", List.of());
+    assertThat(shares).map(Assignments.Share::connections).containsExactlyInAnyOrder(1, 0, 0);
+    return shares.stream().filter(share -> share.connections() > 0).findAny().orElseThrow().node();
+  }
+
   @Test
   void a_zone_that_nobody_alive_can_serve_is_unserved() {
     ClusterDocumentSettings settings = settings(zone("bulk", 40, "192.0.2.1"));

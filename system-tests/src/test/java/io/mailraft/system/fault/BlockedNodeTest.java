@@ -86,17 +86,21 @@ class BlockedNodeTest {
                         .formatted(network.address(), dns.port())));
     cleanupStack.push(cluster::close);
     cluster.startAll(ClusterRun.TIMEOUT);
+    for (int preference = 1; preference <= 3; preference++) {
+      dns.address("mx" + preference + ".shared.example", network.address());
+    }
+  }
+
+  private void applyZone(int connections) throws Exception {
+    apply("zones: { default: { port: %d, connections: %d } }".formatted(sink.port(), connections));
+  }
+
+  private void apply(String document) throws Exception {
     try (AdminClient admin = cluster.node("n1").adminClient()) {
       admin.call(
           DocumentsGrpc.getApplyDocumentMethod(),
-          ApplyDocumentRequest.newBuilder()
-              .setYaml("zones: { default: { port: %d } }".formatted(sink.port()))
-              .setAuthor("test")
-              .build(),
+          ApplyDocumentRequest.newBuilder().setYaml(document).setAuthor("test").build(),
           ClusterRun.TIMEOUT);
-    }
-    for (int preference = 1; preference <= 3; preference++) {
-      dns.address("mx" + preference + ".shared.example", network.address());
     }
   }
 
@@ -107,11 +111,49 @@ class BlockedNodeTest {
 
   @Test
   void i14_other_nodes_deliver_while_one_reaches_no_receiver_or_no_name_server() throws Exception {
+    applyZone(50);
     survive("rejected port", "no-connections", node -> network.rejectOutgoing(node, sink.port()));
     survive("dropped port", "no-connections", node -> network.dropOutgoing(node, sink.port()));
     survive("rejected DNS", "no-dns", node -> network.rejectOutgoing(node, dns.port()));
     survive("dropped DNS", "no-dns", node -> network.dropOutgoing(node, dns.port()));
     blameReceiverThatNoNodeReaches();
+  }
+
+  @Test
+  void i14_a_blocked_node_lends_the_only_connection_of_a_zone() throws Exception {
+    applyZone(1);
+    survive("rejected port", "no-connections", node -> network.rejectOutgoing(node, sink.port()));
+    survive("dropped port", "no-connections", node -> network.dropOutgoing(node, sink.port()));
+    survive("dropped DNS", "no-dns", node -> network.dropOutgoing(node, dns.port()));
+    blameReceiverThatNoNodeReaches();
+  }
+
+  @Test
+  void i14_the_only_node_of_a_zone_is_reported_if_other_zones_reach_its_receiver()
+      throws Exception {
+    apply(
+        """
+        zones:
+          default: { port: %d }
+          single: { port: %d, pool: [{ node: n2 }], recipientDomains: [single.example] }
+        """
+            .formatted(sink.port(), sink.port()));
+    for (int preference = 1; preference <= 3; preference++) {
+      dns.mx("single.example", preference, "mx" + preference + ".shared.example");
+    }
+    network.rejectOutgoing("n2", sink.port());
+    try (SmtpClientSession session =
+        SmtpClientSession.open(cluster.node("n1").smtp(), ClusterRun.TIMEOUT)) {
+      ZoneRun.submit(session, "single.example", 1);
+      session.quit();
+    }
+    Await.until(TIMEOUT, "the mail is deferred", () -> logLines(" deferred ") == 1);
+    assertThat(faults()).as("the receiver may be down").isEmpty();
+
+    deliver(1);
+
+    Await.until(
+        TIMEOUT, "status names the node", () -> faults().equals(List.of("n2 no-connections")));
   }
 
   private void blameReceiverThatNoNodeReaches() throws Exception {

@@ -108,6 +108,24 @@ class HandoverTest {
   }
 
   @Test
+  void i14_a_node_whose_last_attempt_has_failed_gets_deliveries_only_as_the_last_choice()
+      throws Exception {
+    try (Socket closed = closedPort();
+        Rig rig = Rig.to(closed.getLocalPort()).start()) {
+      List<Contact> contacts =
+          List.of(
+              new Contact("default", "mx.example.net:25", Optional.of("mx.example.net"), 1),
+              new Contact("default", "mx.example.org:25", Optional.empty(), 2));
+      rig.others = List.of(new OtherNodes.Peer(3, "n3", contacts), OTHER);
+      for (int i = 0; i < 20; i++) {
+        assertHandedOver(rig.deliverOne(), "4.4.1");
+      }
+      rig.others = List.of(new OtherNodes.Peer(OTHER.number(), "n2", contacts));
+      assertHandedOver(rig.deliverOne(), "4.4.1");
+    }
+  }
+
+  @Test
   void i14_another_node_tries_if_the_machine_lacks_the_source_address() throws Exception {
     try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(message -> {}));
         Rig rig = Rig.to(sink.port()).pool("192.0.2.77").start()) {
