@@ -3,7 +3,6 @@ package io.mailraft.queue.shard;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
@@ -52,7 +51,7 @@ final class IdempotencyKeys {
         ShardKeys.IDEMPOTENCY_EXPIRY, ShardKeys.keyAge(stampMillis, key.getHash()), ShardKeys.NONE);
   }
 
-  /** Makes the shard reject new keys that belong to another one of this many shards. */
+  /** Makes the shard reject new keys from nodes that use fewer shards than this. */
   static void fence(int shards, Batch batch) {
     if (shards > fencedShards(batch)) {
       batch.put(
@@ -62,13 +61,8 @@ final class IdempotencyKeys {
     }
   }
 
-  /** Returns whether a shard must not store a key, because the key belongs to another shard. */
-  static boolean hasMoved(IdempotencyKey key, int shard, ReadView view) {
-    int shards = fencedShards(view);
-    return shards > 0 && new RequestKey(key.getHash(), key.getFingerprint()).shard(shards) != shard;
-  }
-
-  private static int fencedShards(ReadView view) {
+  /** Returns the number of shards that a node must use to store a key here; 0 without a fence. */
+  static int fencedShards(ReadView view) {
     return view.get(ShardKeys.SHARD_STATE, ShardKeys.KEY_FENCE)
         .map(row -> ByteBuffer.wrap(row).getInt())
         .orElse(0);

@@ -88,7 +88,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
   public static final String OTHER_REQUEST = "the idempotency key was used for another request";
 
   /** Text of the rejection of a message from a node that does not use the added shards yet. */
-  public static final String KEY_MOVED = "shards were just added; repeat the request";
+  public static final String SHARDS_ADDED = "shards were just added; repeat the request";
 
   /** Time for which a shard keeps an idempotency key. */
   public static final Duration KEYS_REMEMBERED = HistoryRetention.KEYS_REMEMBERED;

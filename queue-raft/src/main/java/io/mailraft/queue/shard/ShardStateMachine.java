@@ -410,8 +410,8 @@ final class ShardStateMachine implements ReplicatedState {
           ? new ApplyResult.Accepted(at.index(), known.get().stem())
           : new ApplyResult.Refused(at.index(), Shard.OTHER_REQUEST);
     }
-    if (IdempotencyKeys.hasMoved(key, id.shard(), batch)) {
-      return new ApplyResult.Refused(at.index(), Shard.KEY_MOVED);
+    if (record.getKeyShards() < IdempotencyKeys.fencedShards(batch)) {
+      return new ApplyResult.Refused(at.index(), Shard.SHARDS_ADDED);
     }
     Optional<String> refusal = storeMessage(record, at, batch);
     if (refusal.isPresent()) {

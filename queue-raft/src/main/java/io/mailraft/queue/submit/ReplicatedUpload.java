@@ -37,6 +37,7 @@ final class ReplicatedUpload implements Upload {
 
   private final MessageId id;
   private final Optional<RequestKey> key;
+  private final int keyShards;
   private final LeaderClient shard;
   private final UploadMemory memory;
   private final DiskSpaceMonitor disk;
@@ -48,15 +49,20 @@ final class ReplicatedUpload implements Upload {
   private long bytes;
   private boolean closed;
 
+  /**
+   * @param keyShards number of shards from which the shard of the key was selected
+   */
   ReplicatedUpload(
       MessageId id,
       Optional<RequestKey> key,
+      int keyShards,
       LeaderClient shard,
       UploadMemory memory,
       DiskSpaceMonitor disk,
       Duration timeout) {
     this.id = id;
     this.key = key;
+    this.keyShards = keyShards;
     this.shard = shard;
     this.memory = memory;
     this.disk = disk;
@@ -158,7 +164,7 @@ final class ReplicatedUpload implements Upload {
       reason = Reason.KEY_USED;
     } else if (refused.detail().startsWith(Shard.CHUNKS_GONE)) {
       reason = Reason.COLLECTED;
-    } else if (refused.detail().equals(Shard.KEY_MOVED)) {
+    } else if (refused.detail().equals(Shard.SHARDS_ADDED)) {
       reason = Reason.BUSY;
     }
     return new QueueException(reason, refused.detail() + " (log index " + refused.index() + ")");
@@ -235,7 +241,7 @@ final class ReplicatedUpload implements Upload {
       }
       message.setChunks(chunks);
     }
-    key.ifPresent(given -> message.setIdempotency(given.record()));
+    key.ifPresent(given -> message.setIdempotency(given.record()).setKeyShards(keyShards));
     // If the answer is lost, the record is submitted again and may be applied twice. The second
     // time
     // its idempotency key, if any, returns this message.

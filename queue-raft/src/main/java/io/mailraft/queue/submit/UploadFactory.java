@@ -58,13 +58,13 @@ public final class UploadFactory {
       throw new QueueException(Reason.DISK_FULL, "the disk of this node is nearly full");
     }
     List<Shard> shards = List.copyOf(replicas.shardsForMail());
-    return open(key.isPresent() ? shardOf(key.get(), shards) : choose(shards), key);
+    return open(key.isPresent() ? shardOf(key.get(), shards) : choose(shards), key, shards.size());
   }
 
   /**
    * Returns the shard that has stored a key before shards were added, or else its present shard.
    * Other nodes may still use fewer shards, so a former shard is fenced before it is read: it then
-   * stores the key no more, and the replica of this node has all keys that it has stored.
+   * rejects their keys, and the replica of this node has all keys that it has stored.
    */
   private Shard shardOf(RequestKey key, List<Shard> shards) throws QueueException {
     int home = key.shard(shards.size());
@@ -91,10 +91,10 @@ public final class UploadFactory {
 
   /** Opens an upload to a shard for a notification, also on a full disk, because it frees space. */
   Upload open(int shard) throws QueueException {
-    return open(replicas.shards().get(shard), Optional.empty());
+    return open(replicas.shards().get(shard), Optional.empty(), 0);
   }
 
-  private Upload open(Shard shard, Optional<RequestKey> key) throws QueueException {
+  private Upload open(Shard shard, Optional<RequestKey> key, int keyShards) throws QueueException {
     if (!ids.isDone() || ids.isCompletedExceptionally()) {
       throw new QueueException(Reason.NO_MAJORITY, "this node has not joined the cluster yet");
     }
@@ -115,6 +115,7 @@ public final class UploadFactory {
       return new ReplicatedUpload(
           ids.join().next(shard.number()),
           key,
+          keyShards,
           replicas.shardClient(shard.number()),
           memory,
           disk,

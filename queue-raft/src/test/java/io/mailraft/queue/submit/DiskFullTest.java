@@ -101,6 +101,7 @@ class DiskFullTest {
         new ReplicatedUpload(
             new MessageId(1, 0),
             Optional.empty(),
+            0,
             client,
             new UploadMemory(1 << 20),
             new DiskSpaceMonitor(directory, Long.MAX_VALUE),

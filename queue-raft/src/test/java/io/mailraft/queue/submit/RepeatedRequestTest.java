@@ -135,6 +135,13 @@ class RepeatedRequestTest {
             .isInstanceOfSatisfying(
                 QueueException.class, e -> assertThat(e.reason()).isEqualTo(Reason.BUSY));
       }
+
+      // Shard 0 is fenced with two shards. With three, some keys return to it.
+      assertThat(queue.members().addShards(3)).isTrue();
+      cluster.awaitShards(3);
+      RequestKey returning =
+          moving.stream().skip(2).filter(key -> key.shard(3) == 0).findFirst().orElseThrow();
+      assertThat(submit(queue, returning, 10).shard()).isZero();
     }
   }
 
