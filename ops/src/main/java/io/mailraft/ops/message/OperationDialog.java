@@ -19,6 +19,7 @@ import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -211,7 +212,7 @@ final class OperationDialog {
     if (operation.getUnchanged() > 0) {
       text.append(", %,d had ended or no longer matched".formatted(operation.getUnchanged()));
     }
-    if (operation.getInDelivery() > 0 && operation.getState().equals("done")) {
+    if (operation.getInDelivery() > 0 && Set.of("done", "failed").contains(operation.getState())) {
       text.append(", %,d are still being attempted".formatted(operation.getInDelivery()));
     }
     if (!operation.getState().equals("done")) {

@@ -91,7 +91,7 @@ final class OperationTask {
   /** Shards that existed when the operation was created. */
   private List<RaftGroupHandle> shards = List.of();
 
-  /** Those of {@link #shards} that the operation concerns. */
+  /** Shards that the operation does not leave out. */
   private List<RaftGroupHandle> included = List.of();
 
   private long checked;
@@ -360,6 +360,10 @@ final class OperationTask {
         omission.isEmpty() ? OperationState.DONE : OperationState.FAILED,
         state ->
             state.setChecked(state.getTotal()).setInDelivery(claimed.size()).setError(omission));
+    if (!omission.isEmpty()) {
+      LOG.warn("operation on a selection failed id={} error=\"{}\"", id, omission);
+      return;
+    }
     LOG.info(
         "operation on a selection done id={} operation={} changed={} unchanged={} author=\"{}\""
             + " reason=\"{}\"",
@@ -380,7 +384,7 @@ final class OperationTask {
             .toList();
     return names.isEmpty()
         ? ""
-        : "mail in %s is left out because of a missing majority; repeat the operation after the repair, and use \"mailraft suspend\" if this mail must not leave before"
+        : "mail in %s is left out, because the shard has no majority; repeat the operation after the repair. To stop this mail until then, use \"mailraft suspend\""
             .formatted(String.join(", ", names));
   }
 
