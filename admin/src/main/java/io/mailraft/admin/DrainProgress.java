@@ -3,6 +3,7 @@ package io.mailraft.admin;
 import io.mailraft.admin.call.NodeQuestions;
 import io.mailraft.api.admin.NodeDrain;
 import io.mailraft.api.link.ClaimsQuestion;
+import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.queue.Queue;
@@ -83,11 +84,15 @@ final class DrainProgress {
   }
 
   /** Returns why a node would not help to store mail; empty if it would. */
-  private static Optional<String> absence(
+  private Optional<String> absence(
       String node, Map<String, NodeAnswer> answers, Set<String> draining) {
     NodeAnswer answer = answers.get(node);
     if (answer == null) {
-      return Optional.of(" is not live");
+      // A node with a sick disk runs, but gives up its lease.
+      List<String> causes =
+          queue.health().reports().faults(node).stream().map(Fault::getCause).toList();
+      return Optional.of(
+          causes.isEmpty() ? " is not live" : " is sick: " + String.join(", ", causes));
     }
     if (draining.contains(node)) {
       return Optional.of(" drains too");
