@@ -224,7 +224,7 @@ class JoinTokensTest {
             .setNode("n1")
             .setAddress("192.0.2.3:7100")
             .build(),
-        "node n1 is a member already");
+        "node n1 has the address");
     assertThat(queue.members().list())
         .contains(first.withKeys(Set.of(PeerCertificates.fingerprint(machine.getPublic()))));
 
