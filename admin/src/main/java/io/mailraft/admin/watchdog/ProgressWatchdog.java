@@ -56,7 +56,7 @@ public final class ProgressWatchdog implements AutoCloseable {
   private boolean carriersStalled;
 
   /**
-   * @param onCarriersStalled called when virtual threads stop to run; may block
+   * @param onCarriersStalled called when virtual threads stop running; may block
    * @param onFatalError called if a stall does not end
    */
   public ProgressWatchdog(

@@ -30,7 +30,7 @@ public final class ConnectionCheck {
   /** Hosts of one round. Several are tested, because one receiver may block only this node. */
   private static final int HOSTS_MAX = 3;
 
-  /** Number of failed receivers from which an answer of any receiver to another node counts. */
+  /** Number of failed receivers from which an answer of any receiver of the zone counts. */
   private static final int MANY_RECEIVERS = 3;
 
   /** Result of a test connection. */
@@ -148,16 +148,15 @@ public final class ConnectionCheck {
         others.witnesses(zone).stream()
             .flatMap(peer -> peer.contacts().stream().map(one -> new Witness(peer.name(), one)))
             .toList();
-    suspicion.witness = witness(suspicion, reported);
+    suspicion.witness = witness(zone, suspicion, reported);
     if (suspicion.witness.isEmpty()) {
       suspicion.failedRounds = 0;
       suspicion.fault = Optional.empty();
       return true;
     }
     Stream<Contact> recent =
-        Stream.concat(
-                reported.stream().map(Witness::contact),
-                own.all(nowNanos).stream().filter(contact -> contact.zone().equals(zone)))
+        Stream.concat(reported.stream().map(Witness::contact), own.all(nowNanos).stream())
+            .filter(contact -> contact.zone().equals(zone))
             .sorted(Comparator.comparingLong(contact -> nowNanos - contact.nanos()));
     suspicion.tests =
         Stream.concat(Stream.of(suspicion.witness.get().contact()), recent)
@@ -174,14 +173,16 @@ public final class ConnectionCheck {
    * Returns an answer that contradicts the failures of this node. An answer no longer counts if its
    * node has failed with the same receiver afterwards.
    */
-  private static Optional<Witness> witness(Suspicion suspicion, List<Witness> reported) {
+  private static Optional<Witness> witness(
+      String zone, Suspicion suspicion, List<Witness> reported) {
     Stream<Witness> fresh =
         reported.stream()
             .filter(one -> one.contact().host().isPresent())
             .filter(one -> one.contact().nanos() - suspicion.sinceNanos > 0)
             .filter(
                 one ->
-                    suspicion.receivers.size() >= MANY_RECEIVERS
+                    (suspicion.receivers.size() >= MANY_RECEIVERS
+                            && one.contact().zone().equals(zone))
                         || suspicion.receivers.contains(one.contact().receiver()));
     return Stream.concat(suspicion.witness.stream(), fresh)
         .filter(one -> reported.stream().noneMatch(other -> failedLater(other, one)))

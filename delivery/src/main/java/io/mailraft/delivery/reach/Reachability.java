@@ -21,11 +21,13 @@ public final class Reachability {
   private final ConnectionCheck connections;
   private final ResolverCheck resolver;
 
-  /** Time of the last handover to a spare node, by zone. */
-  private final Map<String, Long> lentNanos = new ConcurrentHashMap<>();
+  /** Last handover to a spare node, by zone. */
+  private final Map<String, Loan> loans = new ConcurrentHashMap<>();
 
   /** Used only by {@link #check}. */
   private boolean wasSick;
+
+  private record Loan(String receiver, int node, long sinceNanos) {}
 
   public Reachability(OtherNodes others, DnsResolver dns) {
     this.others = others;
@@ -87,18 +89,18 @@ public final class Reachability {
   }
 
   /** Called when deliveries leave for a node. A spare node also needs connections for them. */
-  public void onHandover(String zone, int node, long nowNanos) {
+  public void onHandover(String zone, String receiver, int node, long nowNanos) {
     if (others.spare(zone).filter(peer -> peer.number() == node).isPresent()) {
-      lentNanos.put(zone, nowNanos);
+      loans.put(zone, new Loan(receiver, node, nowNanos));
     }
   }
 
   /**
-   * Returns the zones whose connections this node leaves to a spare node: for a minute after a
-   * handover to it, and while this node is sick.
+   * Returns the zones whose connections this node leaves to a spare node: while this node is sick,
+   * and for a minute after a handover, unless the other node gets no answer either.
    */
   public Set<String> lentZones() {
-    return Sets.union(lentNanos.keySet(), connections.sickZones()).immutableCopy();
+    return Sets.union(loans.keySet(), connections.sickZones()).immutableCopy();
   }
 
   /** Returns the recent results of this node, for the other nodes. */
@@ -133,9 +135,18 @@ public final class Reachability {
     if (hasRecovered) {
       contacts.forgetFailures();
     }
-    if (!isSick) {
-      lentNanos.values().removeIf(since -> nowNanos - since >= ContactTable.FAILURE_KEPT.toNanos());
+    if (resolver.fault().isEmpty()) {
+      loans.entrySet().removeIf(loan -> isOver(loan.getKey(), loan.getValue(), nowNanos));
     }
     return hasRecovered;
+  }
+
+  private boolean isOver(String zone, Loan loan, long nowNanos) {
+    if (nowNanos - loan.sinceNanos() >= ContactTable.FAILURE_KEPT.toNanos()) {
+      return true;
+    }
+    return others.serving(zone).stream()
+        .filter(peer -> peer.number() == loan.node())
+        .anyMatch(peer -> hasFailed(peer, loan.receiver()));
   }
 }

@@ -90,14 +90,23 @@ final class Handovers {
     if (node.isEmpty()) {
       return claims;
     }
-    send(claims.stream().filter(Handovers::mayLeave).toList(), node.getAsInt(), reason, outcomes);
+    send(
+        receiver,
+        claims.stream().filter(Handovers::mayLeave).toList(),
+        node.getAsInt(),
+        reason,
+        outcomes);
     return claims.stream().filter(claim -> !mayLeave(claim)).toList();
   }
 
   private void send(
-      List<ActiveClaim> claims, int node, SmtpReply reason, PendingOutcomes outcomes) {
+      String receiver,
+      List<ActiveClaim> claims,
+      int node,
+      SmtpReply reason,
+      PendingOutcomes outcomes) {
     if (!claims.isEmpty()) {
-      reachability.onHandover(zone, node, System.nanoTime());
+      reachability.onHandover(zone, receiver, node, System.nanoTime());
       claims.forEach(claim -> outcomes.handedOver(claim, node, reason));
     }
   }
@@ -140,7 +149,7 @@ final class Handovers {
     onFailure(domain, reason, nowNanos);
     OptionalInt node = reachability.onNoAnswer(zone, domain, nowNanos);
     if (node.isPresent()) {
-      send(claims.stream().filter(isOverdue).toList(), node.getAsInt(), reason, outcomes);
+      send(domain, claims.stream().filter(isOverdue).toList(), node.getAsInt(), reason, outcomes);
       claims.removeIf(isOverdue);
     }
   }
@@ -177,7 +186,7 @@ final class Handovers {
       return Optional.empty();
     }
     Silence silence = new Silence(claim -> isOverdue(claim, silentNanos, nowNanos), reason);
-    send(site.takeIf(silence.isOverdue()), node.getAsInt(), reason, outcomes);
+    send(site.name(), site.takeIf(silence.isOverdue()), node.getAsInt(), reason, outcomes);
     return Optional.of(silence);
   }
 

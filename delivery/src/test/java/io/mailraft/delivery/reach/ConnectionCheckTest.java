@@ -77,6 +77,18 @@ class ConnectionCheckTest {
   }
 
   @Test
+  void an_answer_in_another_zone_counts_only_for_a_receiver_that_has_failed() {
+    List.of("a.example", "b.example", HOST).forEach(this::fail);
+    ofOtherNode.add(new Contact("bulk", OTHER_HOST + ":25", Optional.of(OTHER_HOST), ++nanos));
+    pass(60);
+    assertThat(tested).isEmpty();
+    ofOtherNode.add(new Contact("bulk", HOST + ":25", Optional.of(HOST), ++nanos));
+    pass(60);
+    assertThat(check.fault()).isPresent();
+    assertThat(tested).containsOnly(HOST);
+  }
+
+  @Test
   void a_receiver_that_was_down_for_a_moment_gets_one_test() {
     fail(HOST);
     reachable.add(HOST);

@@ -91,7 +91,7 @@ public final class ReachabilityAdapter implements OtherNodes {
     return queue.assignment().stream().map(NodeAssignment::assignments);
   }
 
-  /** Returns those of some nodes that can take over deliveries of a zone. */
+  /** Returns the given nodes as peers, except those that cannot take over mail of the zone. */
   private Stream<Peer> peers(String zone, Stream<String> nodes) {
     HealthReports reports = queue.health().reports();
     return nodes

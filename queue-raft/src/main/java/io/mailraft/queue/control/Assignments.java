@@ -305,7 +305,8 @@ public final class Assignments {
    * stays the same.
    *
    * @param parts connections by node; changed by this method
-   * @return the node that the next lender would get
+   * @return the node that gets connections if one more node lends them: the next spare node, or
+   *     else the last lender, which would keep its own
    */
   private static Optional<String> lend(
       Map<String, Integer> parts, List<String> order, Set<String> lenders) {
@@ -313,14 +314,16 @@ public final class Assignments {
         order.stream()
             .filter(node -> parts.getOrDefault(node, 0) == 0 && !lenders.contains(node))
             .collect(Collectors.toCollection(ArrayDeque::new));
+    Optional<String> lastLender = Optional.empty();
     for (String node : order) {
       int connections = parts.getOrDefault(node, 0);
       if (lenders.contains(node) && connections > 0 && !spare.isEmpty()) {
         parts.put(spare.removeFirst(), connections);
         parts.put(node, 0);
+        lastLender = Optional.of(node);
       }
     }
-    return Optional.ofNullable(spare.peekFirst());
+    return spare.isEmpty() ? lastLender : Optional.of(spare.getFirst());
   }
 
   /**
@@ -345,7 +348,7 @@ public final class Assignments {
 
   /**
    * Returns the node that gets connections of a zone if another node lends them; empty if all nodes
-   * of the zone have connections or lend them.
+   * of the zone have connections.
    */
   public Optional<String> spareNode(String zone) {
     return Optional.ofNullable(spareNodes.get(zone));

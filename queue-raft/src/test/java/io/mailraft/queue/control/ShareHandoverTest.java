@@ -140,7 +140,7 @@ final class ShareHandoverTest {
     assertThat(assignments.spareNode("large")).isEmpty();
     String first = holder(assignments);
     for (int lenders = 1; lenders <= nodes.length; lenders++) {
-      String next = assignments.spareNode("small").orElse(first);
+      String next = assignments.spareNode("small").orElseThrow();
       int number = Integer.parseInt(holder(assignments).substring(1));
       nodes[number - 1] = lender(number, "small");
       assignments = Assignments.of(view(1, nodes), settings);

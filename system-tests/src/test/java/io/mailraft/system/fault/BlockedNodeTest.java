@@ -8,6 +8,7 @@ import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.ListProblemsRequest;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.TrafficGrpc;
+import io.mailraft.api.admin.ZoneServer;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
@@ -126,6 +127,42 @@ class BlockedNodeTest {
     survive("dropped port", "no-connections", node -> network.dropOutgoing(node, sink.port()));
     survive("dropped DNS", "no-dns", node -> network.dropOutgoing(node, dns.port()));
     blameReceiverThatNoNodeReaches();
+  }
+
+  @Test
+  void i14_lent_connections_return_if_the_spare_nodes_are_blocked() throws Exception {
+    applyZone(1);
+    String holder = senderOf(deliver(1).getFirst());
+    for (String node : NODES) {
+      if (!node.equals(holder)) {
+        network.rejectOutgoing(node, sink.port());
+      }
+    }
+    dns.mx("down.example", 10, "mx.down.example")
+        .address("mx.down.example", network.address(holder));
+    try (SmtpClientSession session =
+        SmtpClientSession.open(cluster.node("n1").smtp(), ClusterRun.TIMEOUT)) {
+      ZoneRun.submit(session, "down.example", 1);
+      session.quit();
+    }
+    Await.until(TIMEOUT, "a spare node has tried", () -> logLines(" deferred ") == 1);
+    long startNanos = System.nanoTime();
+    Await.until(
+        TIMEOUT, "the first node has the connection", () -> servers().equals(List.of(holder)));
+    print("dead receiver", "the connection has returned", startNanos);
+
+    assertThat(deliver(MESSAGES)).extracting(this::senderOf).containsOnly(holder);
+  }
+
+  private List<String> servers() {
+    try {
+      return cluster.status(cluster.node("n1")).getZones(0).getServersList().stream()
+          .filter(server -> server.getConnections() > 0)
+          .map(ZoneServer::getNode)
+          .toList();
+    } catch (UnreachableException e) {
+      throw new AssertionError("no status", e);
+    }
   }
 
   @Test
