@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Task that checks which source addresses this machine has, and passes changes to delivery and to
  * the cluster. The node owns those of {@code node.addresses} and of all pools that its machine has.
- * The announcement also names the zones in which the node does not want connections.
+ * The announcement also names the zones whose connections this node lends to a spare node.
  */
 public final class SourceAddressWatcher {
   private static final Logger LOG = LoggerFactory.getLogger(SourceAddressWatcher.class);

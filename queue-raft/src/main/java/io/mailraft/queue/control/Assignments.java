@@ -43,7 +43,7 @@ public final class Assignments {
   /** Sources that zones without a pool do not use: those of pools, and suspended ones. */
   private final Set<String> excludedSources;
 
-  /** First spare node of each zone that has one. */
+  /** Result of {@link #spareNode}, by zone. */
   private final Map<String, String> spareNodes = new HashMap<>();
 
   private final long turn;

@@ -125,7 +125,7 @@ final class DiskHealth {
     latency.sample(nodes.size(), others);
   }
 
-  /** Returns this node and the other members, except those that are not yet in the majority. */
+  /** Returns this node and the other members, except those that are still joining. */
   private List<String> voters() {
     Set<String> joining = members.list().names(Member.State.JOINING);
     return members.addresses().keySet().stream()
