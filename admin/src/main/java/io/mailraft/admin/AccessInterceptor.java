@@ -15,13 +15,11 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.mailraft.admin.audit.AuditLog;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.admin.call.ErrorStatus;
 import io.mailraft.admin.call.Redaction;
 import io.mailraft.api.admin.Access;
-import io.mailraft.api.admin.AccessProto;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.queue.model.QueueException;
@@ -83,10 +81,7 @@ final class AccessInterceptor implements ServerInterceptor {
   }
 
   private static Access access(MethodDescriptor<?, ?> method) {
-    Access access =
-        method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier proto
-            ? proto.getMethodDescriptor().getOptions().getExtension(AccessProto.access)
-            : Access.getDefaultInstance();
+    Access access = AdminClient.access(method);
     if (access.getRole() == Role.ROLE_UNSPECIFIED || access.getRole() == Role.UNRECOGNIZED) {
       throw new IllegalArgumentException(
           method.getFullMethodName() + " has no option \"access\"; see access.proto");

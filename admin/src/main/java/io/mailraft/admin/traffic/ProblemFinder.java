@@ -148,7 +148,7 @@ final class ProblemFinder {
                       : "not reachable: " + String.join(", ", unreachable),
                   "start the missing nodes; a majority must be running"
                       + (groups.getFirst().leader().isEmpty()
-                          ? ""
+                          ? ". If a majority is lost permanently, stop a remaining node and run \"mailraft node recover\" there"
                           : ". If the disks of a shard are lost, run \"mailraft shards --recover SHARD\""))
               .build());
     }

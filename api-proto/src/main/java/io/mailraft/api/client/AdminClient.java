@@ -7,8 +7,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.okhttp.OkHttpChannelBuilder;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.mailraft.api.admin.Access;
+import io.mailraft.api.admin.AccessProto;
 import io.mailraft.api.client.AdminRefusedException.Reason;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -47,6 +50,8 @@ public final class AdminClient implements AutoCloseable {
   private final AtomicReference<@Nullable Metadata> headers = new AtomicReference<>();
 
   private final AtomicReference<@Nullable Metadata> trailers = new AtomicReference<>();
+
+  private volatile Optional<String> outdatedReason = Optional.empty();
 
   private AdminClient(String address, OkHttpChannelBuilder channel, TokenCredentials token) {
     this.address = address;
@@ -95,7 +100,9 @@ public final class AdminClient implements AutoCloseable {
   public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Duration timeout)
       throws UnreachableException, AdminRefusedException {
     return translate(
-        () -> ClientCalls.blockingUnaryCall(channel, method, options(timeout), request), timeout);
+        () -> ClientCalls.blockingUnaryCall(channel, method, options(timeout), request),
+        method,
+        timeout);
   }
 
   /** Consumer of the responses of a stream. */
@@ -117,7 +124,7 @@ public final class AdminClient implements AutoCloseable {
     Iterator<R> responses =
         ClientCalls.blockingServerStreamingCall(
             channel, method, CallOptions.DEFAULT.withCallCredentials(token), request);
-    while (translate(responses::hasNext, Duration.ZERO)) {
+    while (translate(responses::hasNext, method, Duration.ZERO)) {
       consumer.accept(responses.next());
     }
   }
@@ -136,7 +143,7 @@ public final class AdminClient implements AutoCloseable {
     Iterator<R> responses =
         ClientCalls.blockingServerStreamingCall(channel, method, options(timeout), request);
     try {
-      while (translate(responses::hasNext, timeout)) {
+      while (translate(responses::hasNext, method, timeout)) {
         if (!more.test(responses.next())) {
           return true;
         }
@@ -151,11 +158,25 @@ public final class AdminClient implements AutoCloseable {
     }
   }
 
-  /** Returns why the response to the last call can be outdated; empty if it was not marked. */
+  /**
+   * Returns why the last response can be outdated; empty if it was not marked. A later call without
+   * a response changes nothing.
+   */
   public Optional<String> outdatedReason() {
+    return outdatedReason;
+  }
+
+  private Optional<String> mark() {
     return Optional.ofNullable(headers.get())
         .or(() -> Optional.ofNullable(trailers.get()))
         .map(metadata -> metadata.get(OUTDATED));
+  }
+
+  /** Returns the option {@code access} of a method; the default instance if it has none. */
+  public static Access access(MethodDescriptor<?, ?> method) {
+    return method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier proto
+        ? proto.getMethodDescriptor().getOptions().getExtension(AccessProto.access)
+        : Access.getDefaultInstance();
   }
 
   private CallOptions options(Duration timeout) {
@@ -164,17 +185,22 @@ public final class AdminClient implements AutoCloseable {
         .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private <T> T translate(Supplier<T> call, Duration timeout)
+  private <T> T translate(Supplier<T> call, MethodDescriptor<?, ?> method, Duration timeout)
       throws UnreachableException, AdminRefusedException {
     try {
-      return call.get();
+      T response = call.get();
+      outdatedReason = mark();
+      return response;
     } catch (StatusRuntimeException e) {
       Optional<Reason> refusal = reason(e.getStatus().getCode());
+      if (refusal.isPresent() || mark().isPresent()) {
+        outdatedReason = mark();
+      }
       if (refusal.isPresent()) {
         throw new AdminRefusedException(
             refusal.get(), String.valueOf(e.getStatus().getDescription()), e);
       }
-      throw new UnreachableException(reason(e.getStatus(), timeout), e);
+      throw new UnreachableException(reason(e.getStatus(), method, timeout), e);
     }
   }
 
@@ -202,7 +228,7 @@ public final class AdminClient implements AutoCloseable {
     };
   }
 
-  private String reason(Status status, Duration timeout) {
+  private String reason(Status status, MethodDescriptor<?, ?> method, Duration timeout) {
     return switch (status.getCode()) {
       // What a node says of itself comes without a cause of ours.
       case UNAVAILABLE -> {
@@ -216,8 +242,16 @@ public final class AdminClient implements AutoCloseable {
                 + "; start it (a start takes some seconds), or select another one with --server,"
                 + " -c or -d";
       }
-      case DEADLINE_EXCEEDED ->
-          "no answer from " + address + " within " + timeout.toSeconds() + " s";
+      case DEADLINE_EXCEEDED -> {
+        Access access = access(method);
+        yield "no answer from %s within %d s%s"
+            .formatted(
+                address,
+                timeout.toSeconds(),
+                access.getAudited() && !access.getWithoutMajority()
+                    ? "; the change can still take effect, so check the result before you repeat it"
+                    : "");
+      }
       case UNAUTHENTICATED -> address + " " + token.hint();
       case UNIMPLEMENTED -> notAdminPort();
       // Only errors of this side have a cause: the server does not use HTTP/2.

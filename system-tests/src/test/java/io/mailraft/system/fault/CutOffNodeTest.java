@@ -1,7 +1,13 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.DrainNodeRequest;
+import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.StatusRequest;
+import io.mailraft.api.client.AdminClient;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
@@ -12,6 +18,7 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +79,7 @@ class CutOffNodeTest {
           changes.get();
         }
         assertReadsAreMarked(node, http);
+        assertTimeoutOfChangeWarns(other);
         assertThat(CommandResult.expect(0, node, "backup", "--queue", "--force", file("forced")))
             .contains("the backup was forced, and can lack confirmed changes");
       } finally {
@@ -142,10 +150,23 @@ class CutOffNodeTest {
   private void assertReadsAreMarked(NodeProcess node, HttpCalls http) throws Exception {
     assertThat(CommandResult.expect(0, node, "config", "get")).contains(WARNING);
     assertThat(CommandResult.expect(1, node, "account", "show", "nobody")).contains(WARNING);
+    assertThat(CommandResult.expect(1, node, "status")).contains(WARNING, "mailraft node recover");
     for (String path : READS) {
       assertThat(call(http, "GET " + path).outdated()).as(path).isNotEmpty();
     }
     assertThat(call(http, "GET /v1/admin/status").text("outdated")).isNotEmpty();
+  }
+
+  private static void assertTimeoutOfChangeWarns(NodeProcess frozen) {
+    Duration timeout = Duration.ofSeconds(1);
+    DrainNodeRequest drain = DrainNodeRequest.newBuilder().setNode("n9").build();
+    StatusRequest status = StatusRequest.getDefaultInstance();
+    try (AdminClient admin = frozen.adminClient()) {
+      assertThatThrownBy(() -> admin.call(NodesGrpc.getDrainMethod(), drain, timeout))
+          .hasMessageContaining("the change can still take effect");
+      assertThatThrownBy(() -> admin.call(ClusterGrpc.getStatusMethod(), status, timeout))
+          .hasMessageEndingWith("within 1 s");
+    }
   }
 
   private Answer call(HttpCalls http, String call) throws Exception {
