@@ -10,6 +10,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.GroupState;
+import io.mailraft.queue.raft.member.Member;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,6 +89,10 @@ final class DrainProgress {
       String node, Map<String, NodeAnswer> answers, Set<String> draining) {
     NodeAnswer answer = answers.get(node);
     if (answer == null) {
+      if (queue.members().member(node).filter(DrainProgress::isJoining).isPresent()) {
+        return Optional.of(
+            " has not completed its join: start it, or run \"mailraft node remove " + node + "\"");
+      }
       // A node with a sick disk runs, but gives up its lease.
       List<String> causes =
           queue.health().reports().faults(node).stream().map(Fault::getCause).toList();
@@ -99,6 +104,10 @@ final class DrainProgress {
     }
     String reason = answer.getClaims().getNotReady();
     return reason.isEmpty() ? Optional.empty() : Optional.of(" is not ready: " + reason);
+  }
+
+  private static boolean isJoining(Member member) {
+    return member.state() == Member.State.JOINING;
   }
 
   private static boolean isLive(ClusterState state, String node) {

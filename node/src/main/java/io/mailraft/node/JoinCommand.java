@@ -102,7 +102,7 @@ final class JoinCommand extends LocalCommand {
       logs.close();
     }
     return isReturning
-        ? RejoinCommand.rejoin(ConfigLoader.load(sources()).config(), false, out)
+        ? RejoinCommand.rejoin(ConfigLoader.load(sources()).config(), false, startCommand(), out)
         : OK;
   }
 

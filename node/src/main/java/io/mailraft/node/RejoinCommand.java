@@ -32,11 +32,11 @@ final class RejoinCommand extends LocalCommand {
       throws ConfigException, IOException, InterruptedException {
     var _ = RunAsUser.check(loaded.config().node());
     JoinedFile.check(file(), loaded.config());
-    return rejoin(loaded.config(), ifLost, out);
+    return rejoin(loaded.config(), ifLost, startCommand(), out);
   }
 
   /** Replaces the replicas of this node by copies from the others, and returns the exit status. */
-  static int rejoin(MailraftConfig config, boolean onlyIfLost, PrintStream out)
+  static int rejoin(MailraftConfig config, boolean onlyIfLost, String startCommand, PrintStream out)
       throws IOException, InterruptedException {
     LoggingSetup logs = LoggingSetup.apply(config.log());
     QueueSettings settings = Node.settings(config);
@@ -51,7 +51,7 @@ final class RejoinCommand extends LocalCommand {
     } finally {
       logs.close();
     }
-    out.println(config.node().id() + " is up to date: start it with \"mailraft start\"");
+    out.println(config.node().id() + " is up to date; start it with: " + startCommand);
     return OK;
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.replica;
 
+import io.mailraft.config.value.ByteSizes;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -45,8 +46,8 @@ public final class DiskSpaceMonitor {
       freeBytes = store.getUsableSpace();
       problem =
           freeBytes < minFreeBytes
-              ? "the disk of %s is nearly full: %d bytes are free (queue.minFreeBytes: %d)"
-                  .formatted(directory, freeBytes, minFreeBytes)
+              ? "the disk of %s is nearly full: %d MiB are free (queue.minFreeBytes: %s)"
+                  .formatted(directory, freeBytes >> 20, ByteSizes.format(minFreeBytes))
               : "";
     } catch (IOException e) {
       problem = "cannot read the free disk space of " + directory + ": " + e.getMessage();

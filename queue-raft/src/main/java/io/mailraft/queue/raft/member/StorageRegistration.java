@@ -59,8 +59,9 @@ public final class StorageRegistration {
   private static final long LOG_INTERVAL_ROUNDS = 100;
   private static final int ANSWER_BYTES_MAX = 1 << 20;
 
-  private static final String LOST_SHARD_ADVICE =
-      "; if a shard has lost most of its replicas, run \"mailraft shards --recover SHARD\" on another node, then start again here";
+  private static final String REJOIN_ADVICE =
+      "; start these nodes. If a shard has lost most of its replicas, run \"mailraft shards --recover SHARD\" on another node, then start again here."
+          + " If the running nodes are no majority of the cluster, continue with one of them: \"mailraft node recover\"";
 
   private final RaftHostSettings settings;
   private final CurrentMembers members;
@@ -120,7 +121,7 @@ public final class StorageRegistration {
               "this node has lost its data, and cannot copy it until more of the other nodes run; no"
                   + " answer from {}{}",
               peers.failures,
-              LOST_SHARD_ADVICE);
+              REJOIN_ADVICE);
         }
         // Nothing signals the start of another node, so this is a poll.
         TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
@@ -152,7 +153,7 @@ public final class StorageRegistration {
                       + requiredNodes(members.addresses().size())
                       + " other nodes have registered it",
               peers.failures,
-              rejoin ? LOST_SHARD_ADVICE : "");
+              rejoin ? REJOIN_ADVICE : "");
         }
         // Nothing signals the start of another node, so this is a poll.
         TimeUnit.MILLISECONDS.sleep(allNodes ? 10 * RETRY_MILLIS : RETRY_MILLIS);
