@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log of other nodes that leave the cluster and return. Not thread-safe. */
+/** Log of other nodes that go down and return. Not thread-safe. */
 final class MembershipLog {
   private static final Logger LOG = LoggerFactory.getLogger(MembershipLog.class);
 
@@ -41,13 +41,13 @@ final class MembershipLog {
     boolean wasLive = before.filter(NodeRecord::live).isPresent();
     if (!node.live()) {
       if (wasLive) {
-        LOG.atWarn().addKeyValue("node", node.name()).log("node left the cluster");
+        LOG.atWarn().addKeyValue("node", node.name()).log("node is down");
       }
     } else if (before.filter(old -> old.epoch() == node.epoch()).isEmpty()) {
       LOG.atInfo()
           .addKeyValue("node", node.name())
           .addKeyValue("version", node.addresses().getVersion())
-          .log(wasLive ? "node restarted" : "node joined the cluster");
+          .log(wasLive ? "node restarted" : "node is up");
     }
   }
 }

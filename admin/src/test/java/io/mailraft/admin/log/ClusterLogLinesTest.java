@@ -73,7 +73,7 @@ class ClusterLogLinesTest {
   }
 
   @Test
-  void a_node_that_leaves_and_returns_gets_one_line_each() {
+  void a_node_that_goes_down_and_returns_gets_one_line_each() {
     MembershipLog membership = new MembershipLog("n1");
     membership.update(Map.of("n1", node("n1", 1)));
     membership.update(nodes(1, 2));
@@ -84,9 +84,9 @@ class ClusterLogLinesTest {
     membership.update(nodes(5, 7));
     assertThat(logged())
         .containsExactly(
-            "INFO node joined the cluster n2",
-            "WARN node left the cluster n2",
-            "INFO node joined the cluster n2",
+            "INFO node is up n2",
+            "WARN node is down n2",
+            "INFO node is up n2",
             "INFO node restarted n2");
   }
 
