@@ -12,6 +12,7 @@ import io.mailraft.queue.replica.MemberStore;
 import io.mailraft.queue.replica.MembershipTask;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
+import io.mailraft.queue.submit.UploadFactory;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +111,9 @@ public final class ClusterMembers {
           if (list.placement().isCopying()) {
             throw MemberStore.refusal("a node copies a shard; add shards afterwards");
           }
-          return list.withShards(number, clock.millis());
+          long now = clock.millis();
+          return list.withShards(
+              number, new MemberList.Addition(now, UploadFactory.fewestShards(list, present, now)));
         });
   }
 

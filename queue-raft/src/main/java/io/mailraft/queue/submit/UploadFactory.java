@@ -6,6 +6,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.model.RequestKey;
+import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.replica.DiskSpaceMonitor;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardAvailability;
@@ -167,10 +168,20 @@ public final class UploadFactory {
         .anyMatch(number -> key.shard(number) == shard);
   }
 
-  /** Returns the lowest number of shards with which a key that is still known can be stored. */
   private int fewestShards(int used) {
-    long sinceAddition = clock.millis() - replicas.members().list().shardsAddedMillis();
-    return sinceAddition < Shard.KEYS_REMEMBERED.toMillis() ? 1 : used;
+    return fewestShards(replicas.members().list(), used, clock.millis());
+  }
+
+  /**
+   * Returns the lowest number of shards with which a key that is still known can be stored.
+   *
+   * @param used number of shards that new mail uses
+   */
+  public static int fewestShards(MemberList members, int used, long nowMillis) {
+    MemberList.Addition addition = members.addition();
+    return nowMillis - addition.millis() < Shard.KEYS_REMEMBERED.toMillis()
+        ? Math.clamp(addition.formerShards(), 1, used)
+        : used;
   }
 
   /**

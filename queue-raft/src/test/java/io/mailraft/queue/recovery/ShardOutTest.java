@@ -86,6 +86,33 @@ final class ShardOutTest {
   }
 
   @Test
+  void i14_added_shards_do_not_make_all_keys_depend_on_the_first_shard() throws Exception {
+    // Shard 0 is on n1 and n2, shard 1 on n3 and n4.
+    try (QueueCluster cluster = new QueueCluster(directory, 5, 2).replicas(2).startAll()) {
+      Queue queue = cluster.queue("n5");
+      assertThat(queue.members().addShards(3)).isTrue();
+      cluster.awaitShards(3);
+      cluster.stop("n2");
+      await("shard-0 out", () -> queue.health().shardsOut().contains("shard-0"));
+      await("ready node", () -> queue.notReadyReason().isEmpty());
+
+      RequestKey unaffected = keyWithThreeShards(1, 1);
+      assertThat(queue.findByIdempotencyKey(unaffected)).isEmpty();
+      assertThat(submit(queue, unaffected).shard()).isOne();
+      assertThatThrownBy(() -> queue.findByIdempotencyKey(keyWithThreeShards(0, 1)))
+          .hasMessageContaining("belongs to shard 0");
+    }
+  }
+
+  private static RequestKey keyWithThreeShards(int formerShard, int shard) {
+    return IntStream.range(0, 100)
+        .mapToObj(number -> key(formerShard, number))
+        .filter(key -> key.shard(3) == shard)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
   void i14_the_majority_of_a_shard_confirms_no_mail_without_the_majority_of_the_cluster()
       throws Exception {
     // Shard 0 is on n1 and n2.

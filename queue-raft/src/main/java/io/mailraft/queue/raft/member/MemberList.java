@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  *     settings
  * @param all members and removed nodes by name, sorted
  * @param shards number of shards; 0 if none was added since the first start
- * @param shardsAddedMillis time of the last addition of shards, Unix milliseconds; 0: none
+ * @param addition last addition of shards
  * @param placement nodes that have a replica of each shard
  * @param recoveries last recovery of each shard that had one, by the name of its group
  */
@@ -36,9 +36,18 @@ public record MemberList(
     long version,
     Map<String, Member> all,
     int shards,
-    long shardsAddedMillis,
+    Addition addition,
     ReplicaPlacement placement,
     Map<String, RecoveredShard> recoveries) {
+  /**
+   * Addition of shards.
+   *
+   * @param millis its time, Unix milliseconds; 0: there was none
+   * @param formerShards lowest number of shards with which an idempotency key that was known at
+   *     this time can be stored
+   */
+  public record Addition(long millis, int formerShards) {}
+
   /** No members are stored, because the list was never changed. */
   public static final MemberList NONE = of(Map.of());
 
@@ -55,7 +64,12 @@ public record MemberList(
     Map<String, Member> members = new TreeMap<>();
     configured.forEach((name, address) -> members.put(name, Member.first(name, address)));
     return new MemberList(
-        0, members, 0, 0, new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()), Map.of());
+        0,
+        members,
+        0,
+        new Addition(0, 0),
+        new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()),
+        Map.of());
   }
 
   /**
@@ -75,7 +89,7 @@ public record MemberList(
 
   /** Returns this list with another placement. */
   MemberList with(ReplicaPlacement next) {
-    return new MemberList(version, all, shards, shardsAddedMillis, next, recoveries);
+    return new MemberList(version, all, shards, addition, next, recoveries);
   }
 
   /**
@@ -135,7 +149,7 @@ public record MemberList(
         stored.getVersion(),
         members,
         stored.getShards(),
-        stored.getShardsAddedMillis(),
+        new Addition(stored.getShardsAddedMillis(), stored.getFormerShards()),
         new ReplicaPlacement(replicas, placed),
         recoveries);
   }
@@ -146,7 +160,8 @@ public record MemberList(
         StoredMembers.newBuilder()
             .setVersion(version)
             .setShards(shards)
-            .setShardsAddedMillis(shardsAddedMillis)
+            .setShardsAddedMillis(addition.millis())
+            .setFormerShards(addition.formerShards())
             .setReplicas(placement.replicas());
     placement
         .shards()
@@ -190,12 +205,12 @@ public record MemberList(
   public MemberList with(Member member) {
     Map<String, Member> next = new TreeMap<>(all);
     next.put(member.name(), member);
-    return new MemberList(version + 1, next, shards, shardsAddedMillis, placement, recoveries);
+    return new MemberList(version + 1, next, shards, addition, placement, recoveries);
   }
 
   /** Returns the next version of this list, with another number of shards. */
-  public MemberList withShards(int number, long nowMillis) {
-    return new MemberList(version + 1, all, number, nowMillis, placement, recoveries);
+  public MemberList withShards(int number, Addition added) {
+    return new MemberList(version + 1, all, number, added, placement, recoveries);
   }
 
   /** Returns the next version of this list, with another number of wanted replicas. */
@@ -204,7 +219,7 @@ public record MemberList(
         version + 1,
         all,
         shards,
-        shardsAddedMillis,
+        addition,
         new ReplicaPlacement(number, placement.shards()),
         recoveries);
   }
@@ -212,7 +227,7 @@ public record MemberList(
   /** Returns the next version of this list, in which a node has copied a shard. */
   public MemberList withCopied(String group, String node) {
     return new MemberList(
-        version + 1, all, shards, shardsAddedMillis, placement.copied(group, node), recoveries);
+        version + 1, all, shards, addition, placement.copied(group, node), recoveries);
   }
 
   /**
@@ -229,7 +244,7 @@ public record MemberList(
         version + 1,
         all,
         shards,
-        shardsAddedMillis,
+        addition,
         new ReplicaPlacement(placement.replicas(), placed),
         next);
   }
@@ -271,7 +286,7 @@ public record MemberList(
         Math.max(version + 1, nowMillis),
         next,
         shards,
-        shardsAddedMillis,
+        addition,
         everywhere().placement(),
         Map.of());
   }

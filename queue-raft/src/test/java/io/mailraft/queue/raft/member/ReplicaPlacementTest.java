@@ -85,7 +85,9 @@ class ReplicaPlacementTest {
   @Test
   void new_shards_and_more_replicas_go_to_the_nodes_with_the_fewest() {
     MemberList list = first(5, 3, "shard-0");
-    list = list.withShards(2, 1).placed(list, List.of("shard-0", "shard-1"));
+    list =
+        list.withShards(2, new MemberList.Addition(1, 1))
+            .placed(list, List.of("shard-0", "shard-1"));
     assertThat(text(list, "shard-0")).isEqualTo("n1 n2 n3 | ");
     assertThat(text(list, "shard-1")).isEqualTo("n1 n4 n5 | ");
     list = list.withReplicas(4).placed(list, List.of("shard-0", "shard-1"));
