@@ -107,6 +107,11 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   }
 
   @Override
+  public boolean takes(int node, String zone) {
+    return of(node).takes(zone);
+  }
+
+  @Override
   public int room(int node, Lane lane) {
     return of(node).room(lane);
   }

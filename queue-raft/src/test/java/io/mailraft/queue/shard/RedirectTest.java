@@ -403,6 +403,12 @@ class RedirectTest {
   private static final class Two implements Reassignments.Nodes {
     private final Set<Integer> mayClaim = new HashSet<>(Set.of(ONE, TWO));
     private final Set<Lane> room = new HashSet<>();
+    private final Set<String> zones = new HashSet<>(Set.of("default"));
+
+    @Override
+    public boolean takes(int node, String zone) {
+      return zones.contains(zone);
+    }
 
     @Override
     public boolean mayClaim(int node) {
@@ -450,6 +456,28 @@ class RedirectTest {
     assertThat(reassignments.any()).isFalse();
     assertThat(reassignments.others(delivery, lane, ONE)).isEqualTo(Others.NO_OTHERS);
     assertThat(reassignments.queued(lane, delivery)).isFalse();
+  }
+
+  @Test
+  void i14_a_handover_does_not_wait_for_a_node_that_has_lost_its_connections() {
+    AtomicLong now = new AtomicLong();
+    Two nodes = new Two();
+    Reassignments reassignments = new Reassignments(nodes, now::get);
+    DeliveryId delivery = new DeliveryId(new MessageId(1, 0), 1);
+    reassignments.announceHandover(delivery, TWO);
+    reassignments.unclaimed(delivery, ONE);
+    assertThat(reassignments.queued(new Lane("default", "a.example"), delivery)).isTrue();
+    nodes.zones.clear();
+    now.set(9_000_000_000L);
+    assertThat(reassignments.takeExpired()).as("before the loan has begun").isEmpty();
+    nodes.zones.add("default");
+    now.set(20_000_000_000L);
+    assertThat(reassignments.takeExpired()).as("during the loan").isEmpty();
+    nodes.zones.clear();
+    now.set(21_000_000_000L);
+    assertThat(reassignments.takeExpired()).hasSize(1);
+    assertThat(reassignments.overflowingZones()).isEmpty();
+    assertThat(reassignments.any()).isFalse();
   }
 
   @Test

@@ -62,10 +62,18 @@ public final class Reassignments {
   private static final int MISSES_MAX = 16;
   private static final long WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
+  /** Time that a spare node has to begin to serve the zone, after it has got connections. */
+  private static final long LOAN_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long LOAN_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   /** State of the nodes. */
   public interface Nodes {
     /** Returns whether a node can get claims. */
     boolean mayClaim(int node);
+
+    /** Returns whether a node serves a zone, with or without room. */
+    boolean takes(int node, String zone);
 
     /** Returns whether a node gets no claims of a lane, because better nodes serve its zone. */
     boolean isPassedOver(int node, Lane lane);
@@ -128,6 +136,7 @@ public final class Reassignments {
   private final Map<Origin, Integer> handovers = new HashMap<>();
 
   private volatile boolean any;
+  private long loanCheckNanos;
 
   /**
    * @param nanoClock monotonic time, nanoseconds
@@ -135,6 +144,7 @@ public final class Reassignments {
   public Reassignments(Nodes nodes, LongSupplier nanoClock) {
     this.nodes = nodes;
     this.nanoClock = nanoClock;
+    this.loanCheckNanos = nanoClock.getAsLong();
   }
 
   /** Called before a returned delivery is queued, if the owner of a source must send it. */
@@ -363,7 +373,7 @@ public final class Reassignments {
 
   /**
    * Removes and returns deliveries that waited for two minutes, or whose node cannot get claims any
-   * more.
+   * more. That includes handovers to a node that has no connections, because a loan has ended.
    */
   public Collection<Reassignment> takeExpired() {
     long now = nanoClock.getAsLong();
@@ -375,6 +385,13 @@ public final class Reassignments {
       expired.add(oldest);
     }
     expired.forEach(one -> remove(one.delivery()));
+    if (now - loanCheckNanos >= LOAN_CHECK_NANOS) {
+      loanCheckNanos = now;
+      List<Reassignment> stranded =
+          waiting.values().stream().filter(one -> isStranded(one, now)).toList();
+      stranded.forEach(one -> remove(one.delivery()));
+      expired.addAll(stranded);
+    }
     for (int node : List.copyOf(byNode.keySet())) {
       if (!nodes.mayClaim(node)) {
         LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.remove(node);
@@ -391,6 +408,13 @@ public final class Reassignments {
       }
     }
     return expired;
+  }
+
+  private boolean isStranded(Reassignment one, long now) {
+    long waitedNanos = now - (one.untilNanos() - WAIT_NANOS);
+    return one.handedOverBy().isPresent()
+        && waitedNanos >= LOAN_NANOS
+        && !nodes.takes(one.node(), one.lane().zone());
   }
 
   public void clear() {
