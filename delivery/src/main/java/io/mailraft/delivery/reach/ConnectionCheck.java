@@ -148,7 +148,7 @@ public final class ConnectionCheck {
         others.witnesses(zone).stream()
             .flatMap(peer -> peer.contacts().stream().map(one -> new Witness(peer.name(), one)))
             .toList();
-    suspicion.witness = witness(zone, suspicion, reported);
+    suspicion.witness = witness(zone, suspicion, reported, own.all(nowNanos));
     if (suspicion.witness.isEmpty()) {
       suspicion.failedRounds = 0;
       suspicion.fault = Optional.empty();
@@ -171,10 +171,16 @@ public final class ConnectionCheck {
 
   /**
    * Returns an answer that contradicts the failures of this node. An answer no longer counts if its
-   * node has failed with the same receiver afterwards.
+   * node has failed with the same receiver afterwards. An answer in another zone does not count if
+   * this node has had one, too: the receiver then blocks the addresses of this zone.
    */
   private static Optional<Witness> witness(
-      String zone, Suspicion suspicion, List<Witness> reported) {
+      String zone, Suspicion suspicion, List<Witness> reported, List<Contact> own) {
+    Set<String> reached =
+        own.stream()
+            .filter(one -> one.host().isPresent() && one.nanos() - suspicion.sinceNanos > 0)
+            .map(Contact::receiver)
+            .collect(Collectors.toSet());
     Stream<Witness> fresh =
         reported.stream()
             .filter(one -> one.contact().host().isPresent())
@@ -185,6 +191,8 @@ public final class ConnectionCheck {
                             && one.contact().zone().equals(zone))
                         || suspicion.receivers.contains(one.contact().receiver()));
     return Stream.concat(suspicion.witness.stream(), fresh)
+        .filter(
+            one -> one.contact().zone().equals(zone) || !reached.contains(one.contact().receiver()))
         .filter(one -> reported.stream().noneMatch(other -> failedLater(other, one)))
         .findFirst();
   }

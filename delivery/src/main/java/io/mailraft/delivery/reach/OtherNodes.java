@@ -18,8 +18,8 @@ public interface OtherNodes {
   List<Peer> serving(String zone);
 
   /**
-   * Returns the nodes whose results can show that a receiver of a zone works. Their contacts
-   * include other zones with the same next hop, because one node alone can serve a zone.
+   * Returns the nodes whose results can show that a receiver of a zone works. If no other node can
+   * serve the zone, their contacts include other zones with the same next hop.
    */
   default List<Peer> witnesses(String zone) {
     return serving(zone);

@@ -86,6 +86,9 @@ class ConnectionCheckTest {
     pass(60);
     assertThat(check.fault()).isPresent();
     assertThat(tested).containsOnly(HOST);
+    own.add(new Contact("bulk", HOST + ":25", Optional.of(HOST), ++nanos));
+    pass(10);
+    assertThat(check.fault()).as("this node reaches the receiver in the other zone").isEmpty();
   }
 
   @Test

@@ -76,8 +76,14 @@ public final class ReachabilityAdapter implements OtherNodes {
     if (own == null) {
       return List.of();
     }
+    // A receiver can block the addresses of one zone, so other zones are the last resort.
+    boolean isAlone =
+        assignments()
+            .flatMap(all -> all.zones().getOrDefault(zone, List.of()).stream())
+            .allMatch(share -> share.node().equals(self));
     Set<String> similar =
         zones.values().stream()
+            .filter(other -> isAlone || other.name().equals(zone))
             .filter(other -> other.host().equals(own.host()) && other.port() == own.port())
             .map(ZoneConfig::name)
             .collect(Collectors.toSet());
