@@ -64,14 +64,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -272,12 +273,15 @@ public final class DeliveryEngine implements AutoCloseable {
 
   /**
    * Returns the zones whose connections a spare node should get, because this node may be unable to
-   * use them.
+   * use them. The value is the name of the spare node for which deliveries wait; empty if any will
+   * do.
    */
-  public SortedSet<String> lentZones() {
-    SortedSet<String> lent = new TreeSet<>(resources.reachability().lentZones());
-    lent.addAll(zonesWithoutSource().keySet());
-    return lent;
+  public SortedMap<String, String> loans() {
+    Reachability reachability = resources.reachability();
+    SortedMap<String, String> loans = new TreeMap<>();
+    Stream.concat(reachability.lentZones().stream(), zonesWithoutSource().keySet().stream())
+        .forEach(zone -> loans.put(zone, reachability.borrower(zone).orElse("")));
+    return loans;
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.mailraft.delivery.reach;
 
 import java.util.List;
-import java.util.Optional;
 
 /** View of the other nodes. Called under the engine's locks, so it must not block. */
 @FunctionalInterface
@@ -26,10 +25,10 @@ public interface OtherNodes {
   }
 
   /**
-   * Returns the node that gets the connections of this node in a zone if this node lends them. Only
-   * a zone with too few connections for all of its nodes has such a node.
+   * Returns the nodes to which this node can lend its connections of a zone. Only a zone with too
+   * few connections for all of its nodes has any.
    */
-  default Optional<Peer> spare(String zone) {
-    return Optional.empty();
+  default List<Peer> spare(String zone) {
+    return List.of();
   }
 }

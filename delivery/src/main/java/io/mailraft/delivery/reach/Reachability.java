@@ -27,7 +27,7 @@ public final class Reachability {
   /** Used only by {@link #check}. */
   private boolean wasSick;
 
-  private record Loan(String receiver, int node, long sinceNanos) {}
+  private record Loan(String receiver, String borrower, long sinceNanos) {}
 
   public Reachability(OtherNodes others, DnsResolver dns) {
     this.others = others;
@@ -61,19 +61,34 @@ public final class Reachability {
    * other node can serve the zone, or if none of them gets an answer.
    */
   public OptionalInt otherNode(String zone, String receiver) {
-    List<OtherNodes.Peer> candidates =
-        others.serving(zone).stream().filter(peer -> !hasFailed(peer, receiver)).toList();
+    List<OtherNodes.Peer> candidates = withoutFailure(others.serving(zone), receiver);
     if (candidates.isEmpty()) {
-      return others.spare(zone).stream()
-          .filter(peer -> !hasFailed(peer, receiver))
-          .mapToInt(OtherNodes.Peer::number)
-          .findAny();
+      candidates = spareCandidates(zone, receiver);
+    }
+    if (candidates.isEmpty()) {
+      return OptionalInt.empty();
     }
     // A second node can be blocked, too, before its tests have shown it.
     List<OtherNodes.Peer> working =
         candidates.stream().filter(peer -> !hasFailedLast(peer)).toList();
     List<OtherNodes.Peer> best = working.isEmpty() ? candidates : working;
     return OptionalInt.of(best.get(ThreadLocalRandom.current().nextInt(best.size())).number());
+  }
+
+  /** Prefers the present borrower, because other deliveries already wait for it. */
+  private List<OtherNodes.Peer> spareCandidates(String zone, String receiver) {
+    List<OtherNodes.Peer> spare = withoutFailure(others.spare(zone), receiver);
+    Optional<String> borrower = borrower(zone);
+    return spare.stream()
+        .filter(peer -> borrower.equals(Optional.of(peer.name())))
+        .findAny()
+        .map(List::of)
+        .orElse(spare);
+  }
+
+  private static List<OtherNodes.Peer> withoutFailure(
+      List<OtherNodes.Peer> peers, String receiver) {
+    return peers.stream().filter(peer -> !hasFailed(peer, receiver)).toList();
   }
 
   private static boolean hasFailedLast(OtherNodes.Peer peer) {
@@ -90,9 +105,9 @@ public final class Reachability {
 
   /** Called when deliveries leave for a node. A spare node also needs connections for them. */
   public void onHandover(String zone, String receiver, int node, long nowNanos) {
-    if (others.spare(zone).filter(peer -> peer.number() == node).isPresent()) {
-      loans.put(zone, new Loan(receiver, node, nowNanos));
-    }
+    others.spare(zone).stream()
+        .filter(peer -> peer.number() == node)
+        .forEach(peer -> loans.put(zone, new Loan(receiver, peer.name(), nowNanos)));
   }
 
   /**
@@ -101,6 +116,11 @@ public final class Reachability {
    */
   public Set<String> lentZones() {
     return Sets.union(loans.keySet(), connections.sickZones()).immutableCopy();
+  }
+
+  /** Returns the spare node that has got the last handover of a lent zone, if there was one. */
+  public Optional<String> borrower(String zone) {
+    return Optional.ofNullable(loans.get(zone)).map(Loan::borrower);
   }
 
   /** Returns the recent results of this node, for the other nodes. */
@@ -142,11 +162,14 @@ public final class Reachability {
   }
 
   private boolean isOver(String zone, Loan loan, long nowNanos) {
+    if (connections.sickZones().contains(zone)) {
+      return false; // Otherwise the connections could move on to a spare node that is blocked.
+    }
     if (nowNanos - loan.sinceNanos() >= ContactTable.FAILURE_KEPT.toNanos()) {
       return true;
     }
     return others.serving(zone).stream()
-        .filter(peer -> peer.number() == loan.node())
+        .filter(peer -> peer.name().equals(loan.borrower()))
         .anyMatch(peer -> hasFailed(peer, loan.receiver()));
   }
 }

@@ -65,8 +65,8 @@ public final class ReachabilityAdapter implements OtherNodes {
   }
 
   @Override
-  public Optional<Peer> spare(String zone) {
-    return peers(zone, assignments().flatMap(all -> all.spareNode(zone).stream())).findAny();
+  public List<Peer> spare(String zone) {
+    return peers(zone, assignments().flatMap(all -> all.spareNodes(zone).stream())).toList();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.mailraft.node.adapter;
 
+import io.mailraft.api.log.ConnectionLoan;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.delivery.engine.DeliveryEngine;
@@ -99,9 +100,20 @@ public final class SourceAddressWatcher {
             .addAllSources(poolOnly)
             .addAllPoolOnlySources(poolOnly)
             .addAllAbsentSources(texts(listed.stream().filter(absent::contains)))
-            .addAllLentZones(delivery.lentZones())
+            .addAllLoans(loans())
             .build());
     faults.review(queue.cluster().nodes(), Set.copyOf(texts(ofPools.stream())), System.nanoTime());
+  }
+
+  private List<ConnectionLoan> loans() {
+    return delivery.loans().entrySet().stream()
+        .map(
+            loan ->
+                ConnectionLoan.newBuilder()
+                    .setZone(loan.getKey())
+                    .setBorrower(loan.getValue())
+                    .build())
+        .toList();
   }
 
   /** Every machine has all loopback addresses, so those belong to the nodes that list them. */

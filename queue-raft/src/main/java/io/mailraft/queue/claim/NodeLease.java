@@ -1,5 +1,6 @@
 package io.mailraft.queue.claim;
 
+import io.mailraft.api.log.ConnectionLoan;
 import io.mailraft.api.log.JoinNode;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.NodeAddresses;
@@ -206,7 +207,10 @@ public final class NodeLease implements AutoCloseable {
           announced = sent;
           announcedLevel = level;
           if (!isNew) {
-            LOG.info("addresses announced sources={}", sent.getSourcesList());
+            LOG.info(
+                "addresses announced sources={} lentZones={}",
+                sent.getSourcesList(),
+                sent.getLoansList().stream().map(ConnectionLoan::getZone).toList());
             return;
           }
           LOG.info("lease granted node={} epoch={}", name, epoch);

@@ -43,8 +43,8 @@ public final class Assignments {
   /** Sources that zones without a pool do not use: those of pools, and suspended ones. */
   private final Set<String> excludedSources;
 
-  /** Result of {@link #spareNode}, by zone. */
-  private final Map<String, String> spareNodes = new HashMap<>();
+  /** Result of {@link #spareNodes}, by zone. */
+  private final Map<String, List<String>> spareNodes = new HashMap<>();
 
   private final long turn;
 
@@ -286,12 +286,13 @@ public final class Assignments {
     for (int i = 0; i < left && i < order.size(); i++) {
       parts.merge(order.get(i), 1, Integer::sum);
     }
-    Set<String> lenders =
-        candidates.stream()
-            .filter(one -> one.record().addresses().getLentZonesList().contains(zone.name()))
-            .map(Candidate::node)
-            .collect(Collectors.toSet());
-    lend(parts, order, lenders).ifPresent(node -> spareNodes.put(zone.name(), node));
+    Map<String, String> borrowers = new HashMap<>();
+    for (Candidate candidate : candidates) {
+      candidate.record().addresses().getLoansList().stream()
+          .filter(loan -> loan.getZone().equals(zone.name()))
+          .forEach(loan -> borrowers.put(candidate.node(), loan.getBorrower()));
+    }
+    spareNodes.put(zone.name(), lend(parts, order, borrowers));
     return candidates.stream()
         .map(
             candidate ->
@@ -305,25 +306,27 @@ public final class Assignments {
    * stays the same.
    *
    * @param parts connections by node; changed by this method
-   * @return the node that gets connections if one more node lends them: the next spare node, or
-   *     else the last lender, which would keep its own
+   * @param borrowers node that each lender has selected, by lender. These get connections first
+   * @return the nodes that can get connections if one more node lends them: the remaining spare
+   *     nodes, or else the last lender, which would keep its own
    */
-  private static Optional<String> lend(
-      Map<String, Integer> parts, List<String> order, Set<String> lenders) {
+  private static List<String> lend(
+      Map<String, Integer> parts, List<String> order, Map<String, String> borrowers) {
     Deque<String> spare =
         order.stream()
-            .filter(node -> parts.getOrDefault(node, 0) == 0 && !lenders.contains(node))
+            .filter(node -> parts.getOrDefault(node, 0) == 0 && !borrowers.containsKey(node))
+            .sorted(Comparator.comparing(node -> !borrowers.containsValue(node)))
             .collect(Collectors.toCollection(ArrayDeque::new));
     Optional<String> lastLender = Optional.empty();
     for (String node : order) {
       int connections = parts.getOrDefault(node, 0);
-      if (lenders.contains(node) && connections > 0 && !spare.isEmpty()) {
+      if (borrowers.containsKey(node) && connections > 0 && !spare.isEmpty()) {
         parts.put(spare.removeFirst(), connections);
         parts.put(node, 0);
         lastLender = Optional.of(node);
       }
     }
-    return spare.isEmpty() ? lastLender : Optional.of(spare.getFirst());
+    return spare.isEmpty() ? lastLender.stream().toList() : List.copyOf(spare);
   }
 
   /**
@@ -347,11 +350,11 @@ public final class Assignments {
   }
 
   /**
-   * Returns the node that gets connections of a zone if another node lends them; empty if all nodes
+   * Returns the nodes to which another node can lend its connections of a zone; empty if all nodes
    * of the zone have connections.
    */
-  public Optional<String> spareNode(String zone) {
-    return Optional.ofNullable(spareNodes.get(zone));
+  public List<String> spareNodes(String zone) {
+    return spareNodes.getOrDefault(zone, List.of());
   }
 
   /**

@@ -2,6 +2,7 @@ package io.mailraft.queue.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.log.ConnectionLoan;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.document.ClusterDocumentSettings;
@@ -20,6 +21,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shares of nodes in a zone. In total, they never exceed the limit, not even while they change. */
 final class ShareHandoverTest {
@@ -127,22 +130,25 @@ final class ShareHandoverTest {
         .containsExactly(2, 2, 2, 0);
   }
 
-  private static NodeRecord lender(int number, String zone) {
+  private static NodeRecord lender(int number, String zone, String borrower) {
+    ConnectionLoan.Builder loan = ConnectionLoan.newBuilder().setZone(zone).setBorrower(borrower);
     return new NodeRecord(
-        number, "n" + number, 1, 5, NodeAddresses.newBuilder().addLentZones(zone).build());
+        number, "n" + number, 1, 5, NodeAddresses.newBuilder().addLoans(loan).build());
   }
 
-  @Test
-  void i14_lent_connections_go_to_the_spare_node_until_none_is_left() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void i14_lent_connections_go_to_a_spare_node_until_none_is_left(boolean selectsLast) {
     ClusterDocumentSettings settings = settings(zone("small", 1), zone("large", 30));
     NodeRecord[] nodes = {node(1, 5), node(2, 5), node(3, 5)};
     Assignments assignments = Assignments.of(view(1, nodes), settings);
-    assertThat(assignments.spareNode("large")).isEmpty();
+    assertThat(assignments.spareNodes("large")).isEmpty();
     String first = holder(assignments);
     for (int lenders = 1; lenders <= nodes.length; lenders++) {
-      String next = assignments.spareNode("small").orElseThrow();
+      List<String> spare = assignments.spareNodes("small");
+      String next = selectsLast ? spare.getLast() : spare.getFirst();
       int number = Integer.parseInt(holder(assignments).substring(1));
-      nodes[number - 1] = lender(number, "small");
+      nodes[number - 1] = lender(number, "small", selectsLast ? next : "");
       assignments = Assignments.of(view(1, nodes), settings);
       assertThat(holder(assignments)).isEqualTo(next).isNotEqualTo("n" + number);
       assertThat(connections(assignments, "large", "n" + number)).isEqualTo(10);

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.ListProblemsRequest;
 import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.ZoneServer;
 import io.mailraft.api.client.AdminClient;
@@ -140,18 +142,70 @@ class BlockedNodeTest {
     }
     dns.mx("down.example", 10, "mx.down.example")
         .address("mx.down.example", network.address(holder));
+    long startNanos = System.nanoTime();
     try (SmtpClientSession session =
         SmtpClientSession.open(cluster.node("n1").smtp(), ClusterRun.TIMEOUT)) {
       ZoneRun.submit(session, "down.example", 1);
       session.quit();
     }
     Await.until(TIMEOUT, "a spare node has tried", () -> logLines(" deferred ") == 1);
-    long startNanos = System.nanoTime();
+    assertThat(cluster.node(holder).errorLog()).content().contains("lentZones=[default]");
     Await.until(
         TIMEOUT, "the first node has the connection", () -> servers().equals(List.of(holder)));
     print("dead receiver", "the connection has returned", startNanos);
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+        .as("the loan ends before it expires")
+        .isLessThan(Duration.ofMinutes(1));
 
     assertThat(deliver(MESSAGES)).extracting(this::senderOf).containsOnly(holder);
+  }
+
+  @Test
+  void i14_a_blocked_spare_node_does_not_keep_mail_from_the_other_one() throws Exception {
+    applyZone(1);
+    String holder = senderOf(deliver(1).getFirst());
+    List<String> spare = NODES.stream().filter(node -> !node.equals(holder)).toList();
+    network.rejectOutgoing(holder, sink.port());
+    network.rejectOutgoing(spare.getFirst(), sink.port());
+    String domain = "first.example";
+    dns.mx(domain, 10, "mx1.shared.example");
+    long startNanos = System.nanoTime();
+    String id;
+    try (SmtpClientSession session =
+        SmtpClientSession.open(cluster.node("n1").smtp(), ClusterRun.TIMEOUT)) {
+      String reply = ZoneRun.submit(session, domain, 1);
+      id = reply.substring(reply.lastIndexOf(' ') + 1);
+      session.quit();
+    }
+    // The first handover can go to the blocked node. Its delivery is retried like any other.
+    Await.until(
+        TIMEOUT,
+        "the working node has delivered the message",
+        () -> {
+          retry(id);
+          return sink.arrived(domain) > 0;
+        });
+    print("two blocked nodes", "mail has arrived", startNanos);
+    assertThat(senderOf(domain)).isEqualTo(spare.getLast());
+    Await.until(
+        TIMEOUT, "the first node is sick", () -> faults().contains(holder + " no-connections"));
+    assertThat(deliver(MESSAGES)).extracting(this::senderOf).containsOnly(spare.getLast());
+  }
+
+  private void retry(String id) {
+    try (AdminClient admin = cluster.node("n1").adminClient()) {
+      admin.call(
+          QueueAdminGrpc.getChangeMessageMethod(),
+          ChangeMessageRequest.newBuilder()
+              .setId(id)
+              .setOperation("retry")
+              .setAuthor("test")
+              .setReason("test")
+              .build(),
+          ClusterRun.TIMEOUT);
+    } catch (UnreachableException | AdminRefusedException e) {
+      throw new AssertionError("no retry", e);
+    }
   }
 
   private List<String> servers() {
