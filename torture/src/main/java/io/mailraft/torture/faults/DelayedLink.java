@@ -75,7 +75,9 @@ final class DelayedLink implements AutoCloseable {
     String innerBridge = port + "c";
     SystemCommands.run("ip", "link", "add", innerBridge, "type", "bridge");
     cleanupStack.push(() -> SystemCommands.run("ip", "link", "delete", innerBridge));
-    SystemCommands.run("ip", "link", "set", innerBridge, "up");
+    // Otherwise this bridge answers for the addresses of the host. After its removal, the node
+    // would not reach them until its ARP entries expire.
+    SystemCommands.run("ip", "link", "set", innerBridge, "arp", "off", "up");
     int innerTap = tap(port + "a", innerBridge);
     int outerTap = tap(port + "b", bridge);
     cleanupStack.push(this::awaitThreads);
