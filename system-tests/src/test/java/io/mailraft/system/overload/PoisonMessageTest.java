@@ -350,12 +350,15 @@ class PoisonMessageTest {
     }
     endOfDelay.complete(null);
 
+    long stalledNanos = System.nanoTime();
     awaitHealth(stalled, 503);
     assertThat(get(stalled, "/healthz")).contains("virtual threads do not run");
     assertThat(cluster.httpStatus(stalled, "/readyz")).isEqualTo(503);
     awaitLease(other, stalled, false);
     submit(other, "good", List.of("to-later@d0.example"));
     Await.until(TIMEOUT, "the other nodes have delivered all mail", () -> holds(other, 0));
+    System.out.printf(
+        "stall: mail has arrived after %.1f s%n", (System.nanoTime() - stalledNanos) / 1e9);
     assertThat(arrived).contains("to-later@d0.example");
     assertThat(cluster.httpStatus(other, "/healthz")).isEqualTo(200);
 
