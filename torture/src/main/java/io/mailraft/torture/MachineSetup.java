@@ -1,6 +1,7 @@
 package io.mailraft.torture;
 
 import io.mailraft.testkit.cluster.NodeEnvironment;
+import io.mailraft.testkit.cluster.ProxyProcess;
 import io.mailraft.torture.faults.FakeClock;
 import io.mailraft.torture.faults.LoopDisk;
 import io.mailraft.torture.faults.NodeNetwork;
@@ -75,6 +76,9 @@ final class MachineSetup implements AutoCloseable {
     }
     if (NEEDS_CLOCK.contains(fault)) {
       return FakeClock.unavailable();
+    }
+    if (fault == FaultKind.PROXY_DROPPED && !ProxyProcess.isInstalled()) {
+      return Optional.of("needs the packages microsocks, haproxy and dante-server");
     }
     if (fault == FaultKind.SHARD_OUT) {
       return Optional.of(TortureOptions.SHARD_OUT_NEEDS);

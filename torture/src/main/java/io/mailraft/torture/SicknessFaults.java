@@ -37,14 +37,19 @@ final class SicknessFaults {
     injectors.put(
         FaultKind.SMTP_REJECTED,
         new NetworkFault(network, block(smtpPorts, network::rejectOutgoing)));
+    Change retransmit =
+        nodes ->
+            nodes.forEach(
+                node -> testBed.disruptions().addRetransmissions(node, System.nanoTime()));
     injectors.put(
         FaultKind.SMTP_DROPPED,
+        new NetworkFault(network, block(smtpPorts, network::dropOutgoing), retransmit));
+    injectors.put(
+        FaultKind.PROXY_DROPPED,
         new NetworkFault(
             network,
-            block(smtpPorts, network::dropOutgoing),
-            nodes ->
-                nodes.forEach(
-                    node -> testBed.disruptions().addRetransmissions(node, System.nanoTime()))));
+            block(servers.proxyPort().stream().toList(), network::dropOutgoing),
+            retransmit));
     injectors.put(
         FaultKind.DNS_DROPPED,
         new NetworkFault(network, block(List.of(servers.dnsPort()), network::dropOutgoing)));
@@ -54,6 +59,15 @@ final class SicknessFaults {
     injectors.put(
         FaultKind.LINK_ONE_WAY,
         new NetworkFault(network, ends -> network.oneWay(ends.getFirst(), ends.getLast())));
+    injectors.put(
+        FaultKind.CUT_OFF,
+        new NetworkFault(
+            network,
+            nodes -> {
+              for (String node : nodes) {
+                network.cut(node);
+              }
+            }));
     injectors.put(
         FaultKind.FAR_APART, new NetworkFault(network, _ -> network.delayAll(ROUND_TRIP_MILLIS)));
     injectors.put(FaultKind.LEASE_TERM, new LeaseTerm(testBed.cluster(), network, timeout));

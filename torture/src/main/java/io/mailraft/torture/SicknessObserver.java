@@ -9,6 +9,7 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.application.Application;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
+import io.mailraft.torture.check.MailKind;
 import io.mailraft.torture.check.SickNodeCheck;
 import io.mailraft.torture.check.Violations;
 import io.mailraft.torture.plan.FaultInjection;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -107,8 +109,11 @@ final class SicknessObserver {
   private void sample(NodeProcess node, boolean suspect, FaultKind fault, SickNodeCheck check) {
     try {
       boolean ready = suspect && cluster.httpStatus(node, "/readyz") == 200;
+      MailKind withSource =
+          fault == FaultKind.PROXY_DROPPED ? MailKind.PROXIED_PROBE : MailKind.POOLED_PROBE;
+      MailKind kind = ThreadLocalRandom.current().nextBoolean() ? MailKind.PROBE : withSource;
       // A request is refused if its idempotency key belongs to a shard that is out.
-      application.probe(node, ready, fault != FaultKind.SHARD_OUT, check::onProbe);
+      application.probe(node, kind, ready, fault != FaultKind.SHARD_OUT, check::onProbe);
       if (!suspect) {
         status(node).ifPresent(status -> check.onStatus(status, System.nanoTime()));
       }

@@ -65,7 +65,11 @@ final class TestBed implements AutoCloseable {
           options.load() == LoadKind.ALL
               ? Optional.of(
                   new ApplicationServers(
-                      setup.network(), setup.poolAddresses(), ledger, violations))
+                      setup.network(),
+                      setup.poolAddresses(),
+                      options.faults().contains(FaultKind.PROXY_DROPPED),
+                      ledger,
+                      violations))
               : Optional.empty();
       servers.ifPresent(started -> cleanupStack.push(started::close));
       this.builds =

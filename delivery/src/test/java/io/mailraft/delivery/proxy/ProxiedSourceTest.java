@@ -371,7 +371,7 @@ class ProxiedSourceTest {
             plain.stsPort(),
             _ -> CompletableFuture.completedFuture(secret.get()));
     try (SmtpSink sink = SmtpSink.start(sink());
-        ProxyProcess proxy = ProxyProcess.microsocks(PROXIED, "ann", "right-word");
+        ProxyProcess proxy = ProxyProcess.microsocks("127.0.0.1", PROXIED, "ann", "right-word");
         Rig rig =
             Rig.to(sink.port())
                 .tls(withSecret)

@@ -35,7 +35,7 @@ class ProxyClusterTest {
     try (RecordingSink sink = RecordingSink.start(SinkScript.OBEDIENT);
         ProxyProcess haproxy =
             ProxyProcess.haproxy(directory, OF_HAPROXY, sink.port(), "127.0.0.0/24");
-        ProxyProcess socks = ProxyProcess.microsocks(OF_SOCKS, "ann", PASSWORD);
+        ProxyProcess socks = ProxyProcess.microsocks("127.0.0.1", OF_SOCKS, "ann", PASSWORD);
         ZoneRun run =
             ZoneRun.start(3, "zones: { default: { host: 127.0.0.1, port: ${port} } }\n", "", "")) {
       NodeProcess n1 = run.cluster.nodes().getFirst();

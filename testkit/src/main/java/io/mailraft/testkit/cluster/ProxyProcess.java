@@ -12,18 +12,21 @@ import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** A real proxy on a port of 127.0.0.1. HAProxy and Dante get the configurations of the manual. */
+/** A real proxy on a free port. HAProxy and Dante get the configurations of the manual. */
 public final class ProxyProcess implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String LOOPBACK = "127.0.0.1";
   private static final List<String> PROGRAMS =
       List.of("/usr/sbin/haproxy", "/usr/sbin/danted", "/usr/bin/microsocks");
 
+  private final String host;
   private final int port;
   private final ProcessBuilder command;
   private Process process;
 
-  private ProxyProcess(int port, String... command)
+  private ProxyProcess(String host, int port, String... command)
       throws IOException, InterruptedException, TimeoutException {
+    this.host = host;
     this.port = port;
     this.command =
         new ProcessBuilder(command)
@@ -56,7 +59,8 @@ public final class ProxyProcess implements AutoCloseable {
             .replace("192.0.2.10", source)
             .replace("2001:db8::10", "::1");
     Path file = Files.writeString(directory.resolve("haproxy-" + port + ".cfg"), config);
-    return new ProxyProcess(port, PROGRAMS.get(0), "-db", "-n", "500", "-f", file.toString());
+    return new ProxyProcess(
+        LOOPBACK, port, PROGRAMS.get(0), "-db", "-n", "500", "-f", file.toString());
   }
 
   /**
@@ -75,18 +79,25 @@ public final class ProxyProcess implements AutoCloseable {
             .replace("10.0.0.0/24", "127.0.0.0/24")
             .replace("192.0.2.20", source);
     Path file = Files.writeString(directory.resolve("danted-" + port + ".conf"), config);
-    return new ProxyProcess(port, PROGRAMS.get(1), "-f", file.toString(), "-p", file + ".pid");
+    return new ProxyProcess(
+        LOOPBACK, port, PROGRAMS.get(1), "-f", file.toString(), "-p", file + ".pid");
   }
 
-  /** Starts MicroSocks. Unlike Dante, it can check a password without a user of the system. */
-  public static ProxyProcess microsocks(String source, String user, String password)
+  /**
+   * Starts MicroSocks. Unlike Dante, it can check a password without a user of the system.
+   *
+   * @param host IPv4 address on which it listens
+   * @param source address that it owns
+   */
+  public static ProxyProcess microsocks(String host, String source, String user, String password)
       throws IOException, InterruptedException, TimeoutException {
     int port = FreePorts.free(1).getFirst();
     return new ProxyProcess(
+        host,
         port,
         PROGRAMS.get(2),
         "-i",
-        "127.0.0.1",
+        host,
         "-p",
         String.valueOf(port),
         "-b",
@@ -118,7 +129,7 @@ public final class ProxyProcess implements AutoCloseable {
     if (!process.isAlive()) {
       throw new IllegalStateException(command.command() + " has ended with " + process.exitValue());
     }
-    try (Socket _ = new Socket(InetAddress.ofLiteral("127.0.0.1"), port)) {
+    try (Socket _ = new Socket(InetAddress.ofLiteral(host), port)) {
       return true;
     } catch (IOException e) {
       return false;
@@ -131,7 +142,7 @@ public final class ProxyProcess implements AutoCloseable {
 
   /** Returns the address for the cluster document. */
   public String server() {
-    return "127.0.0.1:" + port;
+    return host + ":" + port;
   }
 
   /** Stops all processes of the proxy. The kernel still accepts connections. */

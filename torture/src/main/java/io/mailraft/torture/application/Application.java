@@ -20,7 +20,6 @@ import io.mailraft.torture.check.ThrottleCheck;
 import io.mailraft.torture.check.Violations;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +27,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -111,9 +109,7 @@ public final class Application implements AutoCloseable {
     SetSecretRequest secret =
         SetSecretRequest.newBuilder()
             .setName(ApplicationServers.SECRET)
-            .setValue(
-                ByteString.copyFromUtf8(
-                    "whsec_" + Base64.getEncoder().encodeToString(new byte[32])))
+            .setValue(ByteString.copyFromUtf8(ApplicationServers.SECRET_VALUE))
             .build();
     try {
       Await.until(
@@ -270,15 +266,14 @@ public final class Application implements AutoCloseable {
    * @param hasKey whether the request has an idempotency key
    */
   public void probe(
-      NodeProcess node, boolean ready, boolean hasKey, Consumer<SickNodeCheck.Probe> results) {
+      NodeProcess node,
+      MailKind kind,
+      boolean ready,
+      boolean hasKey,
+      Consumer<SickNodeCheck.Probe> results) {
     execute(
         () -> {
-          Submission submission =
-              new Submission(
-                  ThreadLocalRandom.current().nextBoolean()
-                      ? MailKind.PROBE
-                      : MailKind.POOLED_PROBE,
-                  hasKey);
+          Submission submission = new Submission(kind, hasKey);
           MailRecord record = submission.record;
           long sentNanos = System.nanoTime();
           Optional<String> accepted = submission.attempt(node);
@@ -376,7 +371,7 @@ public final class Application implements AutoCloseable {
       case EXPIRING -> ", \"deliverBy\": \"" + MailRecord.DELIVER_WITHIN.toSeconds() + "s\"";
       case SCHEDULED, HELD, CANCELLED, BOUNCED ->
           ", \"sendAt\": \"" + MailRecord.SEND_AFTER.toSeconds() + "s\"";
-      case POOLED, THROTTLED, LINGERING, PROBE, POOLED_PROBE -> "";
+      case POOLED, THROTTLED, LINGERING, PROBE, POOLED_PROBE, PROXIED_PROBE -> "";
     };
   }
 

@@ -1,56 +1,90 @@
 package io.mailraft.torture.application;
 
 import io.mailraft.testkit.WebhookReceiver;
+import io.mailraft.testkit.cluster.ProxyProcess;
 import io.mailraft.torture.check.MailKind;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.check.Violations;
 import io.mailraft.torture.faults.CleanupStack;
 import io.mailraft.torture.faults.NodeNetwork;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
+import java.util.Base64;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
-/** Servers to which nodes connect for the application: MX hosts, name server and webhook. */
+/** Servers to which nodes connect for the application: MX hosts, name server, proxy and webhook. */
 public final class ApplicationServers implements AutoCloseable {
-  /** Name of the secret that signs the requests of the webhook. */
-  static final String SECRET = "webhook";
+  /** Name of the secret that signs the requests of the webhook, and is the proxy's password. */
+  static final String SECRET = "application";
+
+  static final String SECRET_VALUE = "whsec_" + Base64.getEncoder().encodeToString(new byte[32]);
 
   /** Tag of all messages of the application. */
   static final String TAG = "application";
+
+  private static final String PROXY_USER = "mailraft";
 
   private final NodeNetwork network;
   private final Map<String, String> poolAddresses;
   private final MailRecords records;
   private final Receivers receivers;
   private final WebhookReceiver webhook;
+  private final String proxyAddress;
+  private final Optional<ProxyProcess> proxy;
   private final CleanupStack cleanupStack = new CleanupStack();
 
   /**
    * Starts the servers.
    *
    * @param poolAddresses address of each node in the pool
+   * @param hasProxy whether to start the proxy, which needs the program microsocks
    */
   public ApplicationServers(
       NodeNetwork network,
       Map<String, String> poolAddresses,
+      boolean hasProxy,
       OutcomeLedger ledger,
       Violations violations)
       throws IOException {
     this.network = network;
     this.poolAddresses = Map.copyOf(poolAddresses);
     this.records = new MailRecords(violations);
-    this.receivers =
-        new Receivers(network.hostAddresses(), poolAddresses, records, ledger, violations);
+    this.proxyAddress = network.hostAddresses().getLast();
+    List<String> hosts =
+        network.hostAddresses().stream().filter(host -> !host.equals(proxyAddress)).toList();
+    this.receivers = new Receivers(hosts, poolAddresses, proxyAddress, records, ledger, violations);
     cleanupStack.push(receivers::close);
     try {
       this.webhook = new WebhookReceiver(InetAddress.ofLiteral(network.address()));
+      cleanupStack.push(webhook::close);
+      this.proxy = hasProxy ? Optional.of(startProxy()) : Optional.empty();
     } catch (IOException e) {
       cleanupStack.after(e);
       throw e;
     }
-    cleanupStack.push(webhook::close);
+    proxy.ifPresent(started -> cleanupStack.push(started::close));
     webhook.script(new WebhookEndpoint(records, violations)::onRequest);
+  }
+
+  private ProxyProcess startProxy() throws IOException {
+    try {
+      return ProxyProcess.microsocks(network.address(), proxyAddress, PROXY_USER, SECRET_VALUE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while the proxy starts");
+    } catch (TimeoutException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  /** Returns the port of the proxy; empty if it was not started. */
+  public Optional<Integer> proxyPort() {
+    return proxy.map(ProxyProcess::port);
   }
 
   MailRecords records() {
@@ -108,6 +142,7 @@ public final class ApplicationServers implements AutoCloseable {
         "  pooled-probe: { %s, recipientDomains: ['*.%s'], pool: [%s],"
             .formatted(port, Receivers.domain(MailKind.POOLED_PROBE), pool),
         probeSettings,
+        proxy.map(started -> proxiedZone(started, port) + "\n" + probeSettings).orElse(""),
         "receivers:",
         "  %s: { rate: %d/second, burst: %d, maxMessagesPerConnection: 1 }"
             .formatted(
@@ -119,6 +154,14 @@ public final class ApplicationServers implements AutoCloseable {
         "    application: { url: '%s', secret: %s, tags: [%s], allowedNetworks: [%s] }"
             .formatted(webhook.url("/events"), SECRET, TAG, network.range()),
         "");
+  }
+
+  private String proxiedZone(ProxyProcess proxy, String port) {
+    String source =
+        "{ address: %s, name: proxy.example, proxy: { socks5: '%s', auth: { user: %s, secret: %s } } }"
+            .formatted(proxyAddress, proxy.server(), PROXY_USER, SECRET);
+    return "  proxied-probe: { %s, recipientDomains: ['*.%s'], pool: [%s],"
+        .formatted(port, Receivers.domain(MailKind.PROXIED_PROBE), source);
   }
 
   @Override

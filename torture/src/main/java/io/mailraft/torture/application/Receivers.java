@@ -52,6 +52,7 @@ final class Receivers implements AutoCloseable {
   private final Violations violations;
   private final ThrottleCheck throttle;
   private final Map<String, String> poolAddresses;
+  private final String proxyAddress;
   private final Set<String> poolNames = ConcurrentHashMap.newKeySet();
   private final CleanupStack cleanupStack = new CleanupStack();
 
@@ -67,10 +68,12 @@ final class Receivers implements AutoCloseable {
   /**
    * @param addresses an address for each MX host
    * @param poolAddresses address of each node in the pool
+   * @param proxyAddress source that the proxy owns
    */
   Receivers(
       List<String> addresses,
       Map<String, String> poolAddresses,
+      String proxyAddress,
       MailRecords records,
       OutcomeLedger ledger,
       Violations violations)
@@ -79,6 +82,7 @@ final class Receivers implements AutoCloseable {
     this.ledger = ledger;
     this.violations = violations;
     this.poolAddresses = Map.copyOf(poolAddresses);
+    this.proxyAddress = proxyAddress;
     this.throttle = new ThrottleCheck(THROTTLE_PER_SECOND, THROTTLE_BURST, violations);
     this.hosts = addresses.size();
     this.dns = FakeDnsServer.on(addresses.getFirst());
@@ -120,7 +124,7 @@ final class Receivers implements AutoCloseable {
   /** Returns the recipient of a new message. */
   String addRecipient(MailRecord message) {
     String domain = domain(message.kind());
-    if (message.kind() == MailKind.PROBE || message.kind().isPooled()) {
+    if (message.kind().isProbe() || message.kind().isPooled()) {
       // No node has a new domain in its cache, so each delivery needs the name server.
       domain = message.id() + "." + domain;
       addDomain(domain);
@@ -203,7 +207,7 @@ final class Receivers implements AutoCloseable {
       return;
     }
     MailRecord message = found.get();
-    checkSource(received, !received.mailFrom().isEmpty() && message.kind().isPooled());
+    checkSource(received, received.mailFrom().isEmpty() ? MailKind.ORDINARY : message.kind());
     if (received.mailFrom().isEmpty()) {
       String text = new String(received.content(), StandardCharsets.ISO_8859_1);
       Matcher messageId = MESSAGE_ID.matcher(text);
@@ -219,7 +223,8 @@ final class Receivers implements AutoCloseable {
     message.onFinalDot(received.helo(), state.attemptNanos, state.replyNanos, System.nanoTime());
   }
 
-  private void checkSource(SmtpSink.Received received, boolean pooled) {
+  private void checkSource(SmtpSink.Received received, MailKind kind) {
+    boolean pooled = kind.isPooled();
     String source = received.peer().getAddress().getHostAddress();
     boolean correct =
         pooled
@@ -229,7 +234,7 @@ final class Receivers implements AutoCloseable {
                         owner.getValue().equals(source)
                             && received.helo().startsWith(owner.getKey() + ".pool"))
             : !poolAddresses.containsValue(source);
-    if (!correct) {
+    if (!correct || source.equals(proxyAddress) != (kind == MailKind.PROXIED_PROBE)) {
       violations.add(
           Check.SOURCES,
           "mail to %s came from %s (%s); the pool is %s"

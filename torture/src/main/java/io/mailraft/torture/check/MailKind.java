@@ -26,7 +26,15 @@ public enum MailKind {
   PROBE,
 
   /** Like {@link #PROBE}, but its zone has the pool. */
-  POOLED_PROBE;
+  POOLED_PROBE,
+
+  /** Like {@link #PROBE}, but the only source of its zone is behind a SOCKS5 proxy. */
+  PROXIED_PROBE;
+
+  /** Returns whether this kind measures the service while a node is sick. */
+  public boolean isProbe() {
+    return this == PROBE || this == POOLED_PROBE || this == PROXIED_PROBE;
+  }
 
   /** Returns whether this kind must come from an address of the pool. */
   public boolean isPooled() {

@@ -93,10 +93,14 @@ public enum FaultKind {
   DNS_DROPPED,
   /** The machine of the node loses its address of the pool. */
   ADDRESS_LOST,
+  /** The packets of the node to the proxy of a source are dropped. */
+  PROXY_DROPPED,
   /** The link between the node and one other node is cut in both directions. */
   LINK_CUT,
   /** Packets from the node to one other node are dropped. */
   LINK_ONE_WAY,
+  /** Like {@link #CUT}, but for a minute, and on a minority. */
+  CUT_OFF,
   /** Like {@link #CLOCK}, but for a minute, and on a minority. */
   WRONG_CLOCK,
   /**
@@ -169,12 +173,13 @@ public enum FaultKind {
       case DISK_VERY_SLOW -> "disk-";
       case DISK_STAYS_READ_ONLY -> "storage-failed";
       case ADDRESS_LOST -> "address-missing";
+      case PROXY_DROPPED -> "proxy-failed";
       case SMTP_REJECTED, SMTP_DROPPED -> "no-connections";
       case DNS_DROPPED -> "no-dns";
       case LINK_CUT, LINK_ONE_WAY -> "link-cut";
       case WRONG_CLOCK -> "wrong-clock";
       case LEASE_TERM -> "cluster.leaseTerm";
-      case SHARD_OUT -> SickNodeCheck.NOT_LIVE;
+      case CUT_OFF, SHARD_OUT -> SickNodeCheck.NOT_LIVE;
       default -> "";
     };
   }
