@@ -128,11 +128,10 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
     if (drain.isEmpty()) {
       return node + " does not drain any more: it was started again, or another operator ended it";
     }
+    String obstacle = drain.get().getStopObstacle();
+    String warning = obstacle.isEmpty() ? "" : "; do not stop it now: " + obstacle;
     if (drain.get().getDone()) {
-      String obstacle = drain.get().getStopObstacle();
-      return node
-          + " has drained"
-          + (obstacle.isEmpty() ? ", and can be stopped" : "; do not stop it now: " + obstacle);
+      return node + " has drained" + (obstacle.isEmpty() ? ", and can be stopped" : warning);
     }
     List<String> leads =
         status.getGroupsList().stream()
@@ -143,6 +142,7 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
         + " drains: "
         + drain.get().getDeliveries()
         + " deliveries left"
-        + (leads.isEmpty() ? "" : ", leads " + String.join(", ", leads));
+        + (leads.isEmpty() ? "" : ", leads " + String.join(", ", leads))
+        + warning;
   }
 }
