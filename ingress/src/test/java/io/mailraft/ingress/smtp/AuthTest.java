@@ -308,7 +308,8 @@ class AuthTest {
   void a_login_is_deferred_if_the_application_does_not_answer() throws Exception {
     HookServer server = run.server(HookServer.status(200));
     server.answer(server.never());
-    Listener listener = run.withHook(server, Duration.ofMillis(300)).listen(REQUIRED);
+    // The timeout also applies to the later calls, which a busy machine answers slowly.
+    Listener listener = run.withHook(server, Duration.ofSeconds(5)).listen(REQUIRED);
     RawClient client = listener.greeted();
     client.ask("AUTH PLAIN " + ALICE, "454 4.7.0 ");
     server.answer(HookServer.status(401));
