@@ -80,7 +80,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
                 + (status.getReady() ? "ready" : "not ready: " + status.getReason())));
     if (status.getGroupsList().stream()
         .anyMatch(group -> group.getName().equals("control") && group.getLeader().isEmpty())) {
-      // The list of problems comes too late in this case, because it waits for the other nodes.
+      // The list of problems can come too late, because it waits for the other nodes.
       out.println(
           "remedy: if this lasts, start the missing nodes, or select another node with --server;"
               + " if a majority is lost permanently, stop this node and run \"mailraft node recover\"");

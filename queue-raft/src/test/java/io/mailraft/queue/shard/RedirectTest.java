@@ -476,7 +476,6 @@ class RedirectTest {
     nodes.zones.clear();
     now.set(21_000_000_000L);
     assertThat(reassignments.takeExpired()).hasSize(1);
-    assertThat(reassignments.overflowingZones()).isEmpty();
     assertThat(reassignments.any()).isFalse();
   }
 

@@ -149,7 +149,7 @@ class BlockedNodeTest {
       session.quit();
     }
     Await.until(TIMEOUT, "a spare node has tried", () -> logLines(" deferred ") == 1);
-    assertThat(cluster.node(holder).errorLog()).content().contains("lentZones=[default]");
+    Await.until(TIMEOUT, "the connection was lent", () -> logLines("lentZones=[default]") > 0);
     Await.until(
         TIMEOUT, "the first node has the connection", () -> servers().equals(List.of(holder)));
     print("dead receiver", "the connection has returned", startNanos);

@@ -37,8 +37,9 @@ import java.util.stream.Collectors;
  * <p>A node that gets no answer from the receiver <em>hands the delivery over</em> to one other
  * node. That node cannot pass it on, so a receiver that is down is not tried by every node.
  *
- * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, of which only the head is
- * checked, and by node and lane. One plan checks only a few lanes for which a node has no room.
+ * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, and by node and lane. The whole
+ * queue is checked once a second, otherwise only its head. One plan checks only a few lanes for
+ * which a node has no room.
  */
 public final class Reassignments {
   /**
@@ -62,9 +63,10 @@ public final class Reassignments {
   private static final int MISSES_MAX = 16;
   private static final long WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** Time that a spare node has to begin to serve the zone, after it has got connections. */
-  private static final long LOAN_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** Time after a handover within which a spare node gets the lent connections. */
+  private static final long LOAN_START_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** Interval of the search for handovers to nodes without connections. */
   private static final long LOAN_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** State of the nodes. */
@@ -413,7 +415,7 @@ public final class Reassignments {
   private boolean isStranded(Reassignment one, long now) {
     long waitedNanos = now - (one.untilNanos() - WAIT_NANOS);
     return one.handedOverBy().isPresent()
-        && waitedNanos >= LOAN_NANOS
+        && waitedNanos >= LOAN_START_NANOS
         && !nodes.takes(one.node(), one.lane().zone());
   }
 
