@@ -29,6 +29,7 @@ import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.WhoAmIRequest;
 import io.mailraft.api.admin.WhoAmIResponse;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.GeneratedCredentials;
@@ -44,12 +45,18 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   private final ConsoleSessions sessions;
   private final AuditEntries audit;
   private final MailraftConfig config;
+  private final CurrentSettings document;
 
   /**
    * @param config settings of this node, for the addresses of its listeners
    */
   public AccountService(
-      AccountStore accounts, ConsoleSessions sessions, AuditEntries audit, MailraftConfig config) {
+      AccountStore accounts,
+      ConsoleSessions sessions,
+      AuditEntries audit,
+      MailraftConfig config,
+      CurrentSettings document) {
+    this.document = document;
     this.accounts = accounts;
     this.sessions = sessions;
     this.audit = audit;
@@ -79,7 +86,20 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   public void setAccount(SetAccountRequest request, StreamObserver<AccountInfo> observer) {
     ErrorStatus.respond(
         observer,
-        () -> accounts.set(request.getAccount(), request.getPassword(), request.getCreate()));
+        () -> {
+          checkOwnZone(request.getAccount().getOwnZone());
+          return accounts.set(request.getAccount(), request.getPassword(), request.getCreate());
+        });
+  }
+
+  private void checkOwnZone(String zone) {
+    if (!zone.isEmpty()
+        && document.get().filter(current -> current.zones().containsKey(zone)).isEmpty()) {
+      throw new IllegalArgumentException(
+          "the cluster document has no zone "
+              + zone
+              + "; add it first with \"mailraft apply\", or remove the own zone with --own-zone ''");
+    }
   }
 
   @Override

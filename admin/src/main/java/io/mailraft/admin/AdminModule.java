@@ -152,7 +152,11 @@ public final class AdminModule {
             traffic,
             new WebhookService(webhooks, queue, context.clock()),
             new AccountService(
-                policy.access().accounts(), policy.access().sessions(), audit, context.config())),
+                policy.access().accounts(),
+                policy.access().sessions(),
+                audit,
+                context.config(),
+                queue::settings)),
         audit,
         NodeData.of(queue.freshness()));
   }

@@ -35,7 +35,12 @@ final class ChangeMessageRpc {
     String reason = operation.reason(request.getAuthor() + ": " + request.getReason());
     operations.apply(
         new OperationRequest(
-            operation, reason, request.getZone(), request.getText(), request.getNotify()),
+            operation,
+            reason,
+            request.getZone(),
+            request.getText(),
+            request.getNotify(),
+            OperationRequest.priority(request.getPriority())),
         id,
         request.getSeq(),
         this::add);

@@ -27,6 +27,7 @@ import io.mailraft.api.admin.WhyResponse;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.MessageId;
@@ -90,7 +91,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         .setSender(envelope.getSender())
         .setRecipient(delivery.getAddress())
         .setSubject(envelope.getSubject())
-        .setAccount(MessageOwner.of(envelope).orElse(""))
+        .setAccount(MessageOwner.of(envelope).map(AccountIds::name).orElse(""))
         .setZone(delivery.getZone())
         .setDomain(delivery.getDomain())
         .setSite(DeliverySelection.host(delivery))

@@ -24,6 +24,7 @@ public final class EventNames {
                   .map(EventNames::of),
               Arrays.stream(ClusterEventKind.values()).map(EventNames::of))
           .filter(name -> !name.equals(UNKNOWN))
+          .distinct()
           .toList();
 
   private EventNames() {}
@@ -42,6 +43,9 @@ public final class EventNames {
   }
 
   private static String of(ClusterEventKind kind) {
+    if (kind == ClusterEventKind.LATE_UNSUBSCRIBE) {
+      return of(EventKind.EVENT_UNSUBSCRIBED);
+    }
     return kind == ClusterEventKind.UNRECOGNIZED
             || kind == ClusterEventKind.CLUSTER_EVENT_KIND_UNSPECIFIED
         ? UNKNOWN

@@ -1,5 +1,6 @@
 package io.mailraft.delivery;
 
+import io.mailraft.config.flow.Flow;
 import java.util.Optional;
 
 /**
@@ -21,6 +22,8 @@ import java.util.Optional;
  *     the zone
  * @param dsn parameters for delivery status notifications
  * @param incidents crashes and stalls during earlier attempts of the message
+ * @param flow sender and priority
+ * @param weight weight of its tenant
  */
 public record Claim(
     String messageId,
@@ -35,7 +38,9 @@ public record Claim(
     OtherSources others,
     int zoneChanges,
     DsnParameters dsn,
-    Incidents incidents) {
+    Incidents incidents,
+    Flow flow,
+    int weight) {
 
   /**
    * Crashes and stalls of processes that worked on a message.
@@ -77,7 +82,9 @@ public record Claim(
         others,
         0,
         DsnParameters.NONE,
-        Incidents.NONE);
+        Incidents.NONE,
+        Flow.DEFAULT,
+        1);
   }
 
   /**
@@ -99,7 +106,9 @@ public record Claim(
         others,
         zoneChanges,
         dsn,
-        incidents);
+        incidents,
+        flow,
+        weight);
   }
 
   /** Begin of the message ids of probes. Ids of messages are hexadecimal. */

@@ -15,10 +15,12 @@ public interface ClaimDemandListener {
    * Limits the claims of a domain because it is throttled, slow or unreachable, so that its claims
    * do not fill the zone's window.
    *
+   * @param sender only the claims of this sender, as {@link io.mailraft.config.flow.Sender#text};
+   *     empty for those of all other senders
    * @param claims maximum number of claims that the engine can use now, 0 or more
    */
-  void limitDomain(String zone, String domain, int claims);
+  void limitDomain(String zone, String domain, String sender, int claims);
 
   /** Removes the limit of a domain. */
-  void unlimitDomain(String zone, String domain);
+  void unlimitDomain(String zone, String domain, String sender);
 }

@@ -75,7 +75,7 @@ public final class FeedbackModule implements AutoCloseable {
             context.config(),
             submission -> context.router().get().route(submission),
             forwardedSenders::isForwarded,
-            policy.access().authenticator()::reservedDomains,
+            policy.access().authenticator()::reservations,
             clock,
             context.metrics());
     this.reports = new ReportRecorder(queue, context.replies(), policy.automaticSuppression());

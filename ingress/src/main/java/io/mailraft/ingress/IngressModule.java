@@ -73,7 +73,8 @@ public final class IngressModule {
             zones(),
             context.clock(),
             HeapBudget.ofHeap(),
-            policy.hooks()::acquire);
+            policy.hooks()::acquire,
+            new ClusterSubmissionRules(context.queue()));
     this.api = new HttpApi(context, policy, path, audit);
     for (SmtpConfig listener : config.smtp()) {
       add(listener, path, EmailAddresses::domainOf, access.security(listener.tls()));

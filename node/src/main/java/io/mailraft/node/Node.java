@@ -59,6 +59,7 @@ import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.Router;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.UsersFile;
+import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.dkim.DkimKeySelector;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -172,8 +173,10 @@ public final class Node implements AutoCloseable {
     this.security = new SecurityModule(config, queue, clock);
     this.policy = new PolicyModule(context, security, directory.resolve("plugins"), adapter, work);
 
+    Authenticator accounts = policy.access().authenticator();
+    queue.useWeights(account -> accounts.policy(account).weight());
     SignedReturnPaths returnPaths =
-        new SignedReturnPaths(queue::settings, security.secrets(), clock);
+        new SignedReturnPaths(queue::settings, security.secrets(), clock, accounts::policy);
     DeliveryProbes probes = new DeliveryProbes(policy.automaticSuppression());
     this.delivery = createDelivery(context, returnPaths, probes);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());

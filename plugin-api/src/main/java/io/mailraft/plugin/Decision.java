@@ -1,6 +1,7 @@
 package io.mailraft.plugin;
 
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Result of a hook. It applies to everything that follows from the event: the decision of a {@link
@@ -39,6 +40,16 @@ public sealed interface Decision {
   /** Accepts the mail and sends it through another zone. */
   static Decision zone(String name) {
     return new ChangeZone(name);
+  }
+
+  /**
+   * Accepts the mail and sets its priority in the queue. The quota {@code highPriority} does not
+   * apply. Hooks for attempts cannot change the priority.
+   *
+   * @param name high, normal or low
+   */
+  static Decision priority(String name) {
+    return new Prioritize(name);
   }
 
   /** See {@link #CONTINUE}. */
@@ -114,4 +125,18 @@ public sealed interface Decision {
    * @param zone name of a zone of the cluster document
    */
   record ChangeZone(String zone) implements Decision {}
+
+  /**
+   * See {@link #priority}.
+   *
+   * @param priority high, normal or low
+   */
+  record Prioritize(String priority) implements Decision {
+    public Prioritize {
+      if (!List.of("high", "normal", "low").contains(priority)) {
+        throw new IllegalArgumentException(
+            "priority " + priority + ": expected high, normal or low");
+      }
+    }
+  }
 }

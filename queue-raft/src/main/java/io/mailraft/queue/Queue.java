@@ -76,9 +76,9 @@ import io.mailraft.queue.selection.QueueScans;
 import io.mailraft.queue.selection.SelectionList;
 import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
-import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.submit.IdHighWaterMark;
 import io.mailraft.queue.submit.MessageIdGenerator;
@@ -104,6 +104,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 
 /**
  * The replicated queue on one node. Listeners submit mail with {@link #begin}, the queue passes
@@ -464,6 +465,26 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   }
 
   /**
+   * Charges deliveries with the priority high to the quota of their account.
+   *
+   * @param account name of the account
+   * @return why the deliveries must have the priority normal; empty if they can have high
+   */
+  public Optional<String> chargeHighPriority(String account, int recipients) {
+    return quotaClient.takeHighPriority(account, recipients);
+  }
+
+  /** Sets the source of the weights of accounts, by their ids. It must not block. */
+  public void useWeights(ToIntFunction<String> weights) {
+    replicas.useWeights(weights);
+  }
+
+  /** Returns the weight of the account with an id. */
+  public int weight(String accountId) {
+    return replicas.weight(accountId);
+  }
+
+  /**
    * Sets how many claims of a zone this node wants to hold, not counting those of limited domains.
    * The number is divided equally among the shards.
    */
@@ -472,13 +493,13 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   }
 
   /** Limits the claims of a domain. The limit is divided equally among the shards. */
-  public void limitDomain(String zone, String domain, int claims) {
-    claimReceivers.limit(zone, domain, claims);
+  public void limitDomain(LimitScope scope, int claims) {
+    claimReceivers.limit(scope, claims);
   }
 
   /** Removes the limit on the claims of a domain. */
-  public void unlimitDomain(String zone, String domain) {
-    claimReceivers.unlimit(zone, domain);
+  public void unlimitDomain(LimitScope scope) {
+    claimReceivers.unlimit(scope);
   }
 
   /** Interface of the delivery engine to the queue. */
@@ -834,9 +855,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   }
 
   /** Returns exact delivery counts of one lane, over all shards. */
-  public DeliveryCounts lane(String zone, String domain) {
+  public DeliveryCounts domain(String zone, String domain) {
     return replicas.shards().stream()
-        .map(shard -> shard.lane(new Lane(zone, domain)))
+        .map(shard -> shard.domain(zone, domain))
         .reduce(DeliveryCounts.ZERO, DeliveryCounts::plus);
   }
 

@@ -18,8 +18,9 @@ import java.util.stream.Stream;
  * recipient always give the same result.
  *
  * <p>The rules apply in the order of {@link RoutingRule}, unless the operator moves some to the
- * front. X-Sending-Zone is always first. The first rule that matches a usable zone decides. All
- * other mail goes to {@link #DEFAULT_ZONE}. Mail for a suspended zone waits there.
+ * front. X-Sending-Zone and the own zone of the account are always first. The first rule that
+ * matches a usable zone decides. All other mail goes to {@link #DEFAULT_ZONE}. Mail for a suspended
+ * zone waits there.
  */
 public final class Router {
   /** Name of the zone for mail that no rule assigns. */
@@ -93,6 +94,12 @@ public final class Router {
       ZoneDecision decision = new ZoneDecision(named.get(), RoutingRule.SENDING_ZONE, "", skipped);
       return (address, domain) -> decision;
     }
+    Optional<String> own = submission.ownZone();
+    if (own.filter(zones::contains).isPresent()) {
+      ZoneDecision decision = new ZoneDecision(own.get(), RoutingRule.OWN_ZONE, "", skipped);
+      return (address, domain) -> decision;
+    }
+    own.ifPresent(zone -> skipped.add(new SkippedZone(zone, RoutingRule.OWN_ZONE, Reason.UNKNOWN)));
     return new ByRules(submission, skipped);
   }
 
@@ -105,7 +112,8 @@ public final class Router {
     if (!submission.trusted()) {
       skipped.add(
           new SkippedZone(printable(value.get()), RoutingRule.SENDING_ZONE, Reason.NOT_TRUSTED));
-    } else if (!zones.contains(name)) {
+    } else if (!zones.contains(name) || !submission.open().test(name)) {
+      // The timeline must not reveal the zones of other accounts.
       skipped.add(
           new SkippedZone(printable(value.get()), RoutingRule.SENDING_ZONE, Reason.UNKNOWN));
     } else {
@@ -157,9 +165,9 @@ public final class Router {
               case ORIGIN_ADDRESSES ->
                   common.computeIfAbsent(
                       rule, _ -> submission.origin().flatMap(originAddresses::find));
-              case SENDING_ZONE, DEFAULT -> Optional.empty();
+              case SENDING_ZONE, OWN_ZONE, DEFAULT -> Optional.empty();
             };
-        if (match.isPresent()) {
+        if (match.isPresent() && submission.open().test(match.get().zone())) {
           return new ZoneDecision(match.get().zone(), rule, match.get().text(), skipped);
         }
       }

@@ -4,6 +4,9 @@ package io.mailraft.router;
 public enum RoutingRule {
   /** The X-Sending-Zone header names a zone. */
   SENDING_ZONE("X-Sending-Zone"),
+  /** The account of the message has its own zone. */
+  OWN_ZONE("own zone of the account"),
+
   /** A header has a value that a zone lists. */
   ROUTING_HEADERS("routingHeaders"),
   /** A zone lists the envelope sender. */

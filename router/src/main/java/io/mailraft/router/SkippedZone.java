@@ -11,7 +11,7 @@ public record SkippedZone(String zone, RoutingRule rule, Reason reason) {
 
   /** Reasons for skipping a zone. */
   public enum Reason {
-    /** No zone has this name. */
+    /** No zone has this name, or the zone belongs to other accounts. */
     UNKNOWN("unknown"),
     /** X-Sending-Zone is not evaluated for messages from this client. */
     NOT_TRUSTED("not trusted");

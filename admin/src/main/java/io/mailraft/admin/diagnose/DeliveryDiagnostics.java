@@ -6,6 +6,7 @@ import io.mailraft.api.link.Explained;
 import io.mailraft.api.link.Reason;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ReceiverProfiles;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.zone.WarmUp;
@@ -99,7 +100,8 @@ public final class DeliveryDiagnostics {
     if (proxyFailure != null) {
       return List.of(Reason.newBuilder().setPhase("proxy failed").setDetail(proxyFailure).build());
     }
-    Optional<DomainStatus> known = delivery.domainStatus(zone, question.getDomain());
+    Optional<DomainStatus> known =
+        delivery.domainStatus(zone, question.getDomain(), Sender.parse(question.getSender()));
     if (known.isEmpty()) {
       return List.of();
     }

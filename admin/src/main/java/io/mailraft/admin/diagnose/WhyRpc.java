@@ -287,7 +287,7 @@ public final class WhyRpc {
         "",
         "queued",
         "%d deliveries for %s are queued in zone %s; the oldest is sent first"
-            .formatted(queue.lane(zone, domain).queued(), domain, zone));
+            .formatted(queue.domain(zone, domain).queued(), domain, zone));
   }
 
   private static WaitingDelivery.Builder delivery(ListedDelivery row, Attempt last) {

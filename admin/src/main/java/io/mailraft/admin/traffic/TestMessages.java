@@ -109,10 +109,18 @@ public final class TestMessages {
     SubmissionOptions options = new SubmissionOptions(List.of(), "", 0, 0, zone, Optional.empty());
     SenderRights rights =
         account
-            .map(caller -> SenderRights.of(caller, access.authenticator()::reservedDomains))
+            .map(caller -> SenderRights.of(caller, access.authenticator()::reservations))
             .orElse(SenderRights.UNLIMITED);
     ClientInfo client =
-        new ClientInfo(InetAddress.getLoopbackAddress(), "", "", PROTOCOL, user, "", true, rights);
+        new ClientInfo(
+            InetAddress.getLoopbackAddress(),
+            "",
+            "",
+            PROTOCOL,
+            account.filter(caller -> caller.name().equals(user)).map(Account::id).orElse(user),
+            "",
+            true,
+            rights);
     try (HookChain chain = hooks.get();
         HeapReservation share = heap.share(LISTENER);
         IncomingMessage message = new IncomingMessage(context, limits.hostname(), options, share)) {

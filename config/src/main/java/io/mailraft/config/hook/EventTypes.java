@@ -25,6 +25,8 @@ public final class EventTypes {
           "report-received",
           "incident",
           "retried",
+          "prioritized",
+          "unsubscribed",
           "domain-check-failed",
           "action-started",
           "action-ended",

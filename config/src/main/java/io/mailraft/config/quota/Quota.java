@@ -11,15 +11,22 @@ import java.util.OptionalInt;
  * @param entry key of the entry in the document: an account, a domain pattern, or {@code default}
  * @param messages limits on messages per minute, hour and day; each period at most once
  * @param recipients limits on recipients, likewise
+ * @param highPriority limits on recipients with the priority high, likewise; only for accounts
  */
-public record Quota(String entry, List<Rate> messages, List<Rate> recipients) {
+public record Quota(
+    String entry, List<Rate> messages, List<Rate> recipients, List<Rate> highPriority) {
 
   /** Units that a quota counts. */
   public enum Unit {
     /** Counts each message once. */
     MESSAGES,
     /** Counts each delivery of a message. */
-    RECIPIENTS
+    RECIPIENTS,
+    /**
+     * Counts each delivery with the priority high. Further ones get the normal priority instead of
+     * a refusal.
+     */
+    HIGH_PRIORITY
   }
 
   /** Key of the entry for accounts or domains without an entry. */
@@ -28,6 +35,7 @@ public record Quota(String entry, List<Rate> messages, List<Rate> recipients) {
   public Quota {
     messages = List.copyOf(messages);
     recipients = List.copyOf(recipients);
+    highPriority = List.copyOf(highPriority);
   }
 
   /** Returns the limits of a unit. */
@@ -35,6 +43,7 @@ public record Quota(String entry, List<Rate> messages, List<Rate> recipients) {
     return switch (unit) {
       case MESSAGES -> messages;
       case RECIPIENTS -> recipients;
+      case HIGH_PRIORITY -> highPriority;
     };
   }
 
@@ -48,6 +57,6 @@ public record Quota(String entry, List<Rate> messages, List<Rate> recipients) {
 
   /** Returns whether this entry has no limits, which makes it an exception from {@code default}. */
   public boolean unlimited() {
-    return messages.isEmpty() && recipients.isEmpty();
+    return messages.isEmpty() && recipients.isEmpty() && highPriority.isEmpty();
   }
 }

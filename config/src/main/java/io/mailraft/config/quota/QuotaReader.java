@@ -26,15 +26,19 @@ public final class QuotaReader {
   public static Quotas quotas(YamlSection section) {
     Quotas quotas =
         new Quotas(
-            entries(section.section("accounts"), QuotaReader::account),
-            entries(section.section("senderDomains"), QuotaReader::domain));
+            entries(section.section("accounts"), QuotaReader::account, true),
+            entries(section.section("senderDomains"), QuotaReader::domain, false));
     section.end();
     return quotas;
   }
 
   private static Map<String, Quota> entries(
-      YamlSection section, Function<String, String> spelling) {
-    return CanonicalKeys.read(section, "quotas", spelling, QuotaReader::quota);
+      YamlSection section, Function<String, String> spelling, boolean ofAccounts) {
+    return CanonicalKeys.read(
+        section,
+        "quotas",
+        spelling,
+        (entry, written, entries) -> quota(entry, written, entries, ofAccounts));
   }
 
   private static String account(String written) {
@@ -61,13 +65,17 @@ public final class QuotaReader {
     }
   }
 
-  private static Quota quota(String entry, String written, YamlSection entries) {
+  private static Quota quota(String entry, String written, YamlSection entries, boolean ofAccount) {
     YamlSection section = entries.section(written);
     List<Rate> messages = limits(section, "messages");
     List<Rate> recipients = limits(section, "recipients");
+    List<Rate> high = ofAccount ? limits(section, "highPriority") : List.of();
     boolean unlimited = section.flag(UNLIMITED, false);
     section.end();
-    boolean limits = section.has("messages") || section.has("recipients");
+    boolean limits =
+        section.has("messages")
+            || section.has("recipients")
+            || (ofAccount && section.has("highPriority"));
     if (unlimited && limits) {
       section.refuse(UNLIMITED, "contradicts the limits of the same entry; keep one or the other");
     } else if (section.isMappingOrAbsent() && !unlimited && !limits) {
@@ -76,7 +84,7 @@ public final class QuotaReader {
           "limits nothing; give messages, like 1000/hour, or recipients, or both, or unlimited:"
               + " true");
     }
-    return new Quota(entry, messages, recipients);
+    return new Quota(entry, messages, recipients, high);
   }
 
   private static List<Rate> limits(YamlSection section, String key) {

@@ -3,10 +3,14 @@ package io.mailraft.config.quota;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.DomainPattern;
+import io.mailraft.config.value.Rate;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Quotas of the cluster document. Finds the entries that apply to a submission. Immutable.
@@ -17,6 +21,9 @@ import java.util.Optional;
 public final class Quotas {
   /** No quotas. */
   public static final Quotas NONE = new Quotas(Map.of(), Map.of());
+
+  private static final Quota BUILT_IN =
+      new Quota(Quota.DEFAULT, List.of(), List.of(), List.of(new Rate(60, Duration.ofMinutes(1))));
 
   private final Map<String, Quota> accounts;
   private final Map<String, Quota> senderDomains;
@@ -56,6 +63,19 @@ public final class Quotas {
    */
   public Optional<Quota> ofAccount(String account) {
     return Optional.ofNullable(accounts.getOrDefault(account, accounts.get(Quota.DEFAULT)));
+  }
+
+  /**
+   * Returns the entry with the limits on the high priority of an account: its own if that has some
+   * or is unlimited, else {@code default} likewise, else a built-in one.
+   *
+   * @param account name in the form of {@link #account}
+   */
+  public Quota highPriorityOf(String account) {
+    return Stream.of(accounts.get(account), accounts.get(Quota.DEFAULT))
+        .filter(quota -> quota != null && (!quota.highPriority().isEmpty() || quota.unlimited()))
+        .findFirst()
+        .orElse(BUILT_IN);
   }
 
   /**

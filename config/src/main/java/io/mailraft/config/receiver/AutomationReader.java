@@ -19,6 +19,7 @@ final class AutomationReader {
       List.of(
           rule(ReplyCategory.RATE_LIMITED, 10, Duration.ofMinutes(1), Action.SLOW_DOWN, "10m"),
           rule(ReplyCategory.IP_BLOCKLISTED, 1, Duration.ofMinutes(1), Action.PAUSE_SOURCE, ""),
+          rule(ReplyCategory.DOMAIN_REPUTATION, 10, Duration.ofMinutes(1), Action.SLOW_DOWN, "10m"),
           rule(ReplyCategory.DOMAIN_REPUTATION, 20, Duration.ofHours(1), Action.ALERT, "1h"),
           rule(ReplyCategory.AUTHENTICATION, 20, Duration.ofHours(1), Action.ALERT, "1h"));
 

@@ -1,5 +1,6 @@
 package io.mailraft.config.receiver;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.value.Rate;
 import java.util.Optional;
 
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param sinceMillis time of the start, Unix milliseconds
  * @param untilMillis time at which the action ends or the rate rises, Unix milliseconds; 0 if no
  *     node serves the zone
+ * @param sender sender that the refusals have named; empty if the action concerns all senders
  */
 public record ReceiverAction(
     String key,
@@ -26,9 +28,24 @@ public record ReceiverAction(
     Optional<Rate> rate,
     String reply,
     long sinceMillis,
-    long untilMillis) {
+    long untilMillis,
+    Optional<Sender> sender) {
+  /** Creates an action that concerns all senders. */
+  public ReceiverAction(
+      String key,
+      AutomationRule rule,
+      String zone,
+      String site,
+      String source,
+      Optional<Rate> rate,
+      String reply,
+      long sinceMillis,
+      long untilMillis) {
+    this(key, rule, zone, site, source, rate, reply, sinceMillis, untilMillis, Optional.empty());
+  }
 
   ReceiverAction withSource(String other) {
-    return new ReceiverAction(key, rule, zone, site, other, rate, reply, sinceMillis, untilMillis);
+    return new ReceiverAction(
+        key, rule, zone, site, other, rate, reply, sinceMillis, untilMillis, sender);
   }
 }

@@ -1,7 +1,12 @@
 package io.mailraft.config.receiver;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.value.Rate;
 import io.mailraft.config.value.SitePattern;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -19,11 +24,19 @@ public final class ReceiverActions {
   /** Prefix of the counters of reduced rates. */
   private static final String SLOWED = "slowed:";
 
+  /** Rate of a suspended sender. */
+  private static final Rate SUSPENDED_RATE = new Rate(1, Duration.ofMinutes(1));
+
   private final List<ReceiverAction> all;
+  private final Map<Sender, List<ReceiverAction>> ofSenders;
   private final Map<String, ReceiverAction> ofUnservedZones;
 
   public ReceiverActions(Collection<ReceiverAction> all) {
     this.all = List.copyOf(all);
+    this.ofSenders =
+        all.stream()
+            .filter(action -> action.sender().isPresent())
+            .collect(Collectors.groupingBy(action -> action.sender().orElseThrow()));
     this.ofUnservedZones =
         all.stream()
             .filter(action -> action.rule().when() == Outage.UNSERVED)
@@ -63,6 +76,7 @@ public final class ReceiverActions {
   private Optional<ReceiverAction> find(Action action, String zone, Collection<String> hosts) {
     for (ReceiverAction one : all) {
       if (one.rule().action() == action
+          && one.sender().isEmpty()
           && one.zone().equals(zone)
           && hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host))) {
         return Optional.of(one);
@@ -91,13 +105,35 @@ public final class ReceiverActions {
     return limit.entry().startsWith(SLOWED);
   }
 
-  private static Optional<Throttle> limit(ReceiverAction action) {
-    return action
-        .rate()
+  /** Returns whether any action concerns only this sender. */
+  public boolean names(Sender sender) {
+    return !ofSenders.isEmpty() && ofSenders.containsKey(sender);
+  }
+
+  /**
+   * Returns the actions for the mail of only one sender from a zone to the site with these hosts.
+   */
+  public List<ReceiverAction> ofSender(Sender sender, String zone, Collection<String> hosts) {
+    return ofSenders.getOrDefault(sender, List.of()).stream()
+        .filter(one -> one.zone().isEmpty() || one.zone().equals(zone))
+        .filter(one -> hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host)))
+        .toList();
+  }
+
+  /** Returns the rate to which an action limits mail; empty if it limits none. */
+  public static Optional<Throttle> limit(ReceiverAction action) {
+    boolean suspended = action.sender().isPresent() && action.rule().action() == Action.SUSPEND;
+    // The name of an entry ends at the first space, and a slash would name a zone.
+    String sender =
+        action
+            .sender()
+            .map(one -> ":" + URLEncoder.encode(one.text(), StandardCharsets.UTF_8))
+            .orElse("");
+    return (suspended ? Optional.of(SUSPENDED_RATE) : action.rate())
         .map(
             rate ->
                 new Throttle(
-                    SLOWED + action.zone() + ":" + action.site(),
+                    SLOWED + action.zone() + ":" + action.site() + sender,
                     Optional.of(rate),
                     Throttle.defaultBurst(rate),
                     OptionalInt.empty(),

@@ -1,5 +1,6 @@
 package io.mailraft.config.zone;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
@@ -83,6 +84,11 @@ public final class ReceiverResolver {
    *     limits of {@code default} then apply only if they are set in the zone
    */
   public ReceiverPolicy of(String domain, List<String> mxHosts) {
+    return of(domain, mxHosts, Optional.empty());
+  }
+
+  /** Returns the policy for a domain, including the automatic actions for one sender. */
+  public ReceiverPolicy of(String domain, List<String> mxHosts, Optional<Sender> sender) {
     ReceiverPolicy policy = configured(domain, mxHosts);
     List<ReceiverTable.Rules> ofProfiles = ReceiverTable.matching(List.of(profiles), mxHosts, true);
     List<String> hosts = actionHosts(mxHosts);
@@ -99,12 +105,34 @@ public final class ReceiverResolver {
             : first(ofProfiles, ReceiverTable.Rules::connections),
         limits);
     actions.slowDown(zone.name(), hosts).ifPresent(limits::add);
+    List<ReceiverAction> ofSender =
+        sender.map(one -> actions.ofSender(one, zone.name(), hosts)).orElse(List.of());
+    ofSender.forEach(action -> ReceiverActions.limit(action).ifPresent(limits::add));
     ReceiverSettings profile = ReceiverSettings.BUILT_IN;
     for (ReceiverTable.Rules rules : ofProfiles) {
       profile = profile.orElse(rules.settings());
     }
     return new ReceiverPolicy(
-        limits, policy.settings(), profile, actions.nextZone(zone.name(), hosts));
+        limits,
+        policy.settings(),
+        profile,
+        ofSender.stream()
+            .flatMap(action -> action.rule().zone().stream())
+            .filter(next -> !next.equals(zone.name()))
+            .findFirst()
+            .or(() -> actions.nextZone(zone.name(), hosts)));
+  }
+
+  /** Returns whether an automatic action concerns only this sender, at any site. */
+  public boolean hasActionFor(Sender sender) {
+    return actions.names(sender);
+  }
+
+  /**
+   * Returns whether an automatic action concerns only this sender at the site with these MX hosts.
+   */
+  public boolean hasActionFor(Sender sender, List<String> mxHosts) {
+    return !actions.ofSender(sender, zone.name(), actionHosts(mxHosts)).isEmpty();
   }
 
   private ReceiverPolicy configured(String domain, List<String> mxHosts) {

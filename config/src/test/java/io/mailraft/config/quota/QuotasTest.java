@@ -77,7 +77,12 @@ final class QuotasTest {
 
   @Test
   void the_default_binds_domains_without_an_entry() {
-    Quota quota = new Quota("default", java.util.List.of(Rate.parse("1/day")), java.util.List.of());
+    Quota quota =
+        new Quota(
+            "default",
+            java.util.List.of(Rate.parse("1/day")),
+            java.util.List.of(),
+            java.util.List.of());
     assertThat(new Quotas(Map.of(), Map.of("default", quota)).ofDomain("example.org"))
         .isEqualTo(Optional.of(quota));
   }

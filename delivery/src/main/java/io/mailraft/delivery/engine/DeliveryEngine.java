@@ -1,6 +1,7 @@
 package io.mailraft.delivery.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.zone.ZoneConfig;
@@ -460,8 +461,8 @@ public final class DeliveryEngine implements AutoCloseable {
   }
 
   /** Returns the status of a domain's claims in a zone; empty for an unknown zone. */
-  public Optional<DomainStatus> domainStatus(String zone, String domain) {
-    return Optional.ofNullable(zones.get(zone)).map(known -> known.domainStatus(domain));
+  public Optional<DomainStatus> domainStatus(String zone, String domain, Sender sender) {
+    return Optional.ofNullable(zones.get(zone)).map(known -> known.domainStatus(domain, sender));
   }
 
   /**

@@ -43,6 +43,9 @@ public record Classification(
     CONNECTION,
     /** It concerns other mail if the site refuses several recipients in this way. */
     RECIPIENTS,
+    /** It names the sender, its domain or a link, so it concerns only other mail of this sender. */
+    SENDER,
+
     /** Nothing: it is about an address, or a stranger may have chosen the words that decided. */
     DELIVERY
   }

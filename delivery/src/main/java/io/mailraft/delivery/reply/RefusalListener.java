@@ -1,5 +1,6 @@
 package io.mailraft.delivery.reply;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.util.List;
@@ -25,6 +26,7 @@ public interface RefusalListener {
    * @param classification category and action
    * @param mailbox recipient that must count only once; empty if the refusal concerns the
    *     connection
+   * @param sender sender that the refusal names; empty if it concerns all senders
    * @param rules rules of the receiver for the category, at least one
    * @param traffic mail of the zone from this node to the site
    */
@@ -36,6 +38,7 @@ public interface RefusalListener {
       SmtpReply reply,
       Classification classification,
       Optional<String> mailbox,
+      Optional<Sender> sender,
       List<AutomationRule> rules,
       Traffic traffic) {}
 

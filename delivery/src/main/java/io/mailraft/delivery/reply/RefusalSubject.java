@@ -15,6 +15,8 @@ final class RefusalSubject {
   private static final List<Phrase> CONNECTION =
       phrases("client host|ip", "your|sending|connecting ip", "connecting host");
 
+  private static final List<Phrase> LINK = phrases("url|urls|uri|link|links");
+
   private static final List<Phrase> SENDER_OR_CLIENT =
       phrases(
           "sender|senders|originator|emetteur|absender|client|helo|ehlo",
@@ -76,6 +78,9 @@ final class RefusalSubject {
     if (quotes()) {
       return Scope.DELIVERY;
     }
+    if (category == ReplyCategory.DOMAIN_REPUTATION) {
+      return Scope.SENDER;
+    }
     if (namesSource(ownText)) {
       return Scope.CONNECTION;
     }
@@ -91,7 +96,10 @@ final class RefusalSubject {
         && (ofSender || (ofAddress && stage != ReplyContext.Stage.MAIL))) {
       return Scope.DELIVERY;
     }
-    return stage == ReplyContext.Stage.MAIL && !ofSender ? Scope.CONNECTION : Scope.RECIPIENTS;
+    if (ofSender || (category == ReplyCategory.SPAM_CONTENT && has(words, LINK))) {
+      return Scope.SENDER;
+    }
+    return stage == ReplyContext.Stage.MAIL ? Scope.CONNECTION : Scope.RECIPIENTS;
   }
 
   /** Returns whether a text has an address of the source, or the reply its HELO name. */

@@ -97,7 +97,8 @@ public final class RuleClassifier implements ReplyClassifier {
         && !subject.namesSource(text)) {
       // A link or domain in the content can be listed, too.
       action = permanent ? ReplyAction.BOUNCE : ReplyAction.DEFER;
-    } else if (action == ReplyAction.SLOW_DOWN && scope == Classification.Scope.DELIVERY) {
+    } else if (action == ReplyAction.SLOW_DOWN
+        && (scope == Classification.Scope.DELIVERY || scope == Classification.Scope.SENDER)) {
       action = ReplyAction.DEFER;
     }
     // Words of the content must not make its recipient unknown.

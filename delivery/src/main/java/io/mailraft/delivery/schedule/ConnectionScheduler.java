@@ -1,7 +1,9 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.FairQueue;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
+import io.mailraft.delivery.schedule.limit.Turns;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -13,11 +15,12 @@ import java.util.concurrent.TimeUnit;
 /**
  * Distribution of a zone's connections over its sites. Guarded by the zone's lock.
  *
- * <p>Sites that need a connection wait in a queue and are served in turn. A site that cannot use a
- * connection now, because it waits for send permits, has reached a limit of its own or is paused,
- * is not in the queue. Such a site is added again when it can use a connection. A connection counts
- * from the start of the connection attempt until its socket is closed. If all connections are in
- * use, they are handed over one at a time to sites that have less than their share.
+ * <p>Sites that need a connection wait in a queue, in which their tenants take turns (I15). A site
+ * that cannot use a connection now, because it waits for send permits, has reached a limit of its
+ * own or is paused, is not in the queue. Such a site is added again when it can use a connection. A
+ * connection counts from the start of the connection attempt until its socket is closed. If all
+ * connections are in use, they are handed over one at a time to sites that have less than their
+ * share.
  */
 final class ConnectionScheduler {
   private static final int TURN_TRANSACTIONS = 20;
@@ -42,7 +45,7 @@ final class ConnectionScheduler {
 
   private final SiteRegistry sites;
   private final ConnectionLimits limits;
-  private final LinkedHashSet<Site> queue = new LinkedHashSet<>();
+  private final FairQueue<Site> queue = new FairQueue<>();
   private final UntestedSiteLimiter untested = new UntestedSiteLimiter();
   private final StalledConnections stalled = new StalledConnections();
   private final Set<PooledConnection> idle = new LinkedHashSet<>();
@@ -98,10 +101,20 @@ final class ConnectionScheduler {
     setCompeting(site, waits);
     if (!waits) {
       sites.leavePermitQueues(site);
-    } else if (!site.queued && !site.dissolved) {
+    } else if (!site.dissolved) {
       site.queued = true;
-      queue.add(site);
+      join(untested.waiting().contains(site) ? untested.waiting() : queue, site);
     }
+  }
+
+  private static void join(FairQueue<Site> waiting, Site site) {
+    var _ = Turns.join(waiting, site, site.nextClaims());
+  }
+
+  /** Puts a site back that gets the next connection. */
+  private void putFirst(Site site) {
+    join(queue, site);
+    queue.prefer(site);
   }
 
   /**
@@ -136,7 +149,7 @@ final class ConnectionScheduler {
       if (full() && (idle.isEmpty() || leaving >= leavingMax())) {
         return WAIT;
       }
-      Site site = untestedNext() ? untested.waiting().removeFirst() : queue.removeFirst();
+      Site site = untestedNext() ? untested.waiting().poll() : queue.poll();
       Optional<SiteSource> siteSource =
           sites.choose(site, connectionsMax(site), mayOpenAhead(), now);
       if (siteSource.isEmpty()) {
@@ -144,9 +157,9 @@ final class ConnectionScheduler {
         // The site has all connections that it can use, or waits for something else.
         setCompeting(site, site.connections() > 0);
       } else if (!isTested(site, now) && !untested.hasRoom(connectionsMax)) {
-        untested.waiting().add(site);
+        join(untested.waiting(), site);
       } else if (full()) {
-        queue.addFirst(site);
+        putFirst(site);
         return evict(idle.iterator().next());
       } else if (site.connections() >= connectionsMax(site)) {
         // The site returns to the queue when the connection that leaves is closed.
@@ -155,7 +168,7 @@ final class ConnectionScheduler {
           return evict(idleOf(site));
         }
       } else {
-        queue.addLast(site);
+        join(queue, site);
         Optional<ConnectionCharge> charge = sites.acquire(siteSource.get(), now);
         if (charge.isPresent()) {
           if (!isTested(site, now)) {
@@ -216,13 +229,13 @@ final class ConnectionScheduler {
   /** Returns whether a site without a connection waits for one. */
   private boolean anyStarves(long nowNanos) {
     for (int i = Math.min(STARVING_CHECKED_MAX, queue.size()); i > 0; i--) {
-      Site site = queue.removeFirst();
+      Site site = queue.poll();
       if (site.connections() == 0 && wantsMore(site, nowNanos)) {
-        queue.addFirst(site);
+        putFirst(site);
         return true;
       }
       // Otherwise sites that have a connection could hide the others from every check.
-      queue.addLast(site);
+      join(queue, site);
     }
     return false;
   }
@@ -433,7 +446,7 @@ final class ConnectionScheduler {
     int share = Math.max(1, connectionsMax / Math.max(1, competing));
     long now = System.nanoTime();
     for (int i = Math.min(SITES_CHECKED_MAX, queue.size()); i > 0; i--) {
-      Site other = queue.removeFirst();
+      Site other = queue.poll();
       boolean wants =
           other != site && sites.choose(other, connectionsMax(other), false, now).isPresent();
       boolean gets =
@@ -442,11 +455,11 @@ final class ConnectionScheduler {
                   ? site.connections() > share || hadTurn
                   : site.connections() > share && other.connections() < share);
       if (gets) {
-        queue.addFirst(other);
+        putFirst(other);
         return true;
       }
       if (wants || other == site) {
-        queue.addLast(other);
+        join(queue, other);
       } else {
         other.queued = false;
         setCompeting(other, other.connections() > 0);

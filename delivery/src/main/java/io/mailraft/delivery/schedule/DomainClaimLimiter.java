@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
@@ -121,17 +122,21 @@ final class DomainClaimLimiter {
   }
 
   /** Returns the claims of a domain; empty if the zone has held none recently. */
-  Optional<DomainClaims> known(String domain) {
-    return Optional.ofNullable(claimsByDomain.get(domain));
+  Optional<DomainClaims> known(String domain, Optional<Sender> sender) {
+    return Optional.ofNullable(claimsByDomain.get(key(domain, sender)));
+  }
+
+  private static String key(String domain, Optional<Sender> sender) {
+    return sender.isEmpty() ? domain : domain + '\0' + sender.get().text();
   }
 
   /** Returns the claims of a domain. Creates the entry if necessary. */
-  DomainClaims of(String domain, long nowNanos) {
-    DomainClaims domainClaims = claimsByDomain.get(domain);
+  DomainClaims of(String domain, Optional<Sender> sender, long nowNanos) {
+    DomainClaims domainClaims = claimsByDomain.get(key(domain, sender));
     if (domainClaims == null) {
       sweep();
-      domainClaims = new DomainClaims(domain, receivers, nowNanos);
-      claimsByDomain.put(domain, domainClaims);
+      domainClaims = new DomainClaims(domain, sender, receivers, nowNanos);
+      claimsByDomain.put(key(domain, sender), domainClaims);
     }
     return domainClaims;
   }
@@ -175,7 +180,7 @@ final class DomainClaimLimiter {
       memory.release(domainClaims);
       limited--;
       changes++;
-      demand.unlimitDomain(zone, domainClaims.domain());
+      demand.unlimitDomain(zone, domainClaims.domain(), domainClaims.senderText());
     }
   }
 
@@ -421,7 +426,7 @@ final class DomainClaimLimiter {
     domainClaims.lowerNanos = Optional.empty();
     domainClaims.limit = Optional.of(claims);
     changes++;
-    demand.limitDomain(zone, domainClaims.domain(), claims);
+    demand.limitDomain(zone, domainClaims.domain(), domainClaims.senderText(), claims);
   }
 
   private static boolean hasStayedLower(DomainClaims domainClaims, long nowNanos) {
@@ -441,7 +446,7 @@ final class DomainClaimLimiter {
     if (domainClaims.limit.isPresent() && domainClaims.waiting > 0) {
       int most = Math.min(domainClaims.waiting, domainClaims.held() - domainClaims.limit.get());
       if (most > 0) {
-        surplus.addAll(site.takeYoungest(domainClaims, most));
+        surplus.addAll(site.takeLast(domainClaims, most));
       }
     }
   }

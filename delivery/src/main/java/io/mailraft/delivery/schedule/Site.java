@@ -1,11 +1,13 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverPolicy;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
@@ -21,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -50,7 +53,11 @@ final class Site {
    */
   record Hold(long untilNanos, boolean whole, SmtpReply reason) {}
 
+  private static final int TENANTS_NAMED_MAX = 4;
+  private static final int METERED_SENDERS_MAX = 100;
+
   private final Listener listener;
+  private final SequencedMap<Sender, TrafficMeter> senderTraffic = new LinkedHashMap<>(2);
   private final String name;
   private final ClaimQueue shared = new ClaimQueue();
   private final Map<Source, SiteSource> siteSources = new LinkedHashMap<>(2);
@@ -148,7 +155,7 @@ final class Site {
    * shared with this site; connections and paused sources are separate.
    */
   Site without(RefusingHost host) {
-    SiteKey other = SiteKey.of(route, policy, Optional.of(host));
+    SiteKey other = SiteKey.of(route, policy, Optional.of(host), key.sender());
     return new Site(listener, other, route, domain, policy, settings);
   }
 
@@ -307,8 +314,47 @@ final class Site {
     return claims;
   }
 
+  /** Waits for send permits. */
+  void awaitPermits(SendPermitQueue.Entry permitEntry) {
+    permitEntry.await(claims(permitEntry), nextClaims());
+  }
+
+  /**
+   * Returns the next claim of each of the next tenants. The site waits for connections and permits
+   * in the name of each of them, so that a single message does not have to wait behind all sites of
+   * a campaign.
+   */
+  List<Claim> nextClaims() {
+    List<Claim> next = new ArrayList<>(1);
+    shared.addHeads(TENANTS_NAMED_MAX, next);
+    siteSources
+        .values()
+        .forEach(siteSource -> siteSource.pinned().addHeads(TENANTS_NAMED_MAX, next));
+    return next;
+  }
+
+  /** Returns the mail of a sender to the site since the first refusal that has named the sender. */
+  TrafficMeter trafficOf(Sender sender, long nowNanos) {
+    if (key.sender().isPresent()) {
+      return traffic;
+    }
+    if (senderTraffic.size() >= METERED_SENDERS_MAX && !senderTraffic.containsKey(sender)) {
+      senderTraffic.pollFirstEntry();
+    }
+    return senderTraffic.computeIfAbsent(sender, _ -> new TrafficMeter(nowNanos));
+  }
+
+  /** Counts the recipients of a transaction that begins. */
+  void onSent(Sender sender, int recipients, long nowNanos) {
+    traffic.onSent(recipients, nowNanos);
+    TrafficMeter ofSender = senderTraffic.isEmpty() ? null : senderTraffic.get(sender);
+    if (ofSender != null) {
+      ofSender.onSent(recipients, nowNanos);
+    }
+  }
+
   /** Returns the number of claims that wait for the permits of one queue entry. */
-  int claims(SendPermitQueue.Entry permitEntry) {
+  private int claims(SendPermitQueue.Entry permitEntry) {
     if (permitEntries.size() <= 1) {
       return claims();
     }
@@ -336,15 +382,21 @@ final class Site {
   }
 
   /**
-   * Returns the queue with the next work of a connection from this source: the one with the older
-   * claim.
+   * Returns the queue with the next work of a connection from this source: the one whose next claim
+   * has the higher priority, or else is older.
    */
   ClaimQueue next(SiteSource siteSource) {
     ClaimQueue pinned = siteSource.pinned();
     if (pinned.isEmpty()) {
       return shared;
     }
-    return shared.isEmpty() || pinned.first().sinceNanos() - shared.first().sinceNanos() <= 0
+    if (shared.isEmpty()) {
+      return pinned;
+    }
+    ActiveClaim one = pinned.next();
+    ActiveClaim other = shared.next();
+    int order = one.claim().flow().priority().compareTo(other.claim().flow().priority());
+    return order < 0 || (order == 0 && one.sinceNanos() - other.sinceNanos() <= 0)
         ? pinned
         : shared;
   }
@@ -370,11 +422,14 @@ final class Site {
     return taken;
   }
 
-  /** Removes and returns the youngest waiting claims of a domain, up to a maximum number. */
-  List<ActiveClaim> takeYoungest(DomainClaims domain, int most) {
-    List<ActiveClaim> taken = new ArrayList<>(shared.takeYoungest(domain, most));
+  /**
+   * Removes and returns the waiting claims of a domain that would be sent last, up to a maximum
+   * number.
+   */
+  List<ActiveClaim> takeLast(DomainClaims domain, int most) {
+    List<ActiveClaim> taken = new ArrayList<>(shared.takeLast(domain, most));
     for (SiteSource siteSource : siteSources.values()) {
-      taken.addAll(siteSource.pinned().takeYoungest(domain, most - taken.size()));
+      taken.addAll(siteSource.pinned().takeLast(domain, most - taken.size()));
     }
     return taken;
   }

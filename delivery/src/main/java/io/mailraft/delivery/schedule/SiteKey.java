@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverPolicy;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.Throttle;
@@ -16,12 +17,14 @@ import java.util.Optional;
  * @param binding entry and scope of each throttle
  * @param settings settings of the cluster document for the receiver
  * @param refusedBy host that is not used, for recipients that this host refused
+ * @param sender the only sender of the site's mail, because of an automatic action for it
  */
 record SiteKey(
     String route,
     List<BoundTo> binding,
     ReceiverSettings settings,
-    Optional<RefusingHost> refusedBy)
+    Optional<RefusingHost> refusedBy,
+    Optional<Sender> sender)
     implements Comparable<SiteKey> {
   /** Keeps hash tables fast if a sender chooses names with the same hash. */
   @Override
@@ -32,7 +35,11 @@ record SiteKey(
   /** A throttle without its limits, which can change while the site stays. */
   record BoundTo(String entry, Throttle.Scope per) {}
 
-  static SiteKey of(Route.ToSite route, ReceiverPolicy policy, Optional<RefusingHost> refusedBy) {
+  static SiteKey of(
+      Route.ToSite route,
+      ReceiverPolicy policy,
+      Optional<RefusingHost> refusedBy,
+      Optional<Sender> sender) {
     List<Throttle> binding = policy.limits();
     return new SiteKey(
         route.key(),
@@ -40,6 +47,7 @@ record SiteKey(
             ? List.of()
             : binding.stream().map(one -> new BoundTo(one.entry(), one.per())).toList(),
         policy.settings(),
-        refusedBy);
+        refusedBy,
+        sender);
   }
 }

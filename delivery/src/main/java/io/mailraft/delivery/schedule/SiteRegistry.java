@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -125,14 +126,23 @@ final class SiteRegistry {
   }
 
   /** Returns the site of a domain with a known route. Creates the site if necessary. */
-  Site of(Route.ToSite route, String domain) {
-    ReceiverPolicy policy = policy(route, domain);
+  Site of(Route.ToSite route, String domain, Optional<Sender> sender) {
+    Optional<Sender> separate = separate(route, sender);
+    ReceiverPolicy policy = policy(route, domain, separate);
     Site site =
         sites.computeIfAbsent(
-            SiteKey.of(route, policy, Optional.empty()),
+            SiteKey.of(route, policy, Optional.empty(), separate),
             key -> new Site(listener, key, route, domain, policy, policy.settings(nodeSettings)));
     site.route(route);
     return site;
+  }
+
+  /**
+   * Returns the sender if its mail has a site of its own, because an automatic action concerns it
+   * there.
+   */
+  private Optional<Sender> separate(Route.ToSite route, Optional<Sender> sender) {
+    return sender.filter(one -> plan.receivers().hasActionFor(one, route.mxHosts()));
   }
 
   /** Returns the site at which a domain's claims wait; empty if there is none. */
@@ -140,9 +150,15 @@ final class SiteRegistry {
     return domainClaims
         .route
         .map(
-            route ->
-                sites.get(
-                    SiteKey.of(route, policy(route, domainClaims.domain()), Optional.empty())))
+            route -> {
+              Optional<Sender> sender = separate(route, domainClaims.sender());
+              return sites.get(
+                  SiteKey.of(
+                      route,
+                      policy(route, domainClaims.domain(), sender),
+                      Optional.empty(),
+                      sender));
+            })
         .filter(site -> site.domainClaims().contains(domainClaims));
   }
 
@@ -151,7 +167,7 @@ final class SiteRegistry {
     if (sites.get(site.key()) == site) {
       return site;
     }
-    Site whole = of(site.route(), domain);
+    Site whole = of(site.route(), domain, site.key().sender());
     return site.refusedBy().map(host -> without(whole, host)).orElse(whole);
   }
 
@@ -236,7 +252,7 @@ final class SiteRegistry {
   private List<Throttle> binding(Site site, String host) {
     return site.binding().isEmpty() || site.route().hosts().size() == 1
         ? site.binding()
-        : plan.receivers().of(site.domain(), List.of(host)).limits();
+        : plan.receivers().of(site.domain(), List.of(host), site.key().sender()).limits();
   }
 
   /** Returns the connection limits under which a connection has to be counted. */
@@ -528,7 +544,7 @@ final class SiteRegistry {
     }
     SendPermitQueue.Entry permitEntry = siteSource.permitEntry.orElseThrow();
     if (!permitEntry.waits()) {
-      permitEntry.await(siteSource.site().claims(permitEntry));
+      siteSource.site().awaitPermits(permitEntry);
     }
     // A source in warm-up gets a connection although others exist. Otherwise all mail would use
     // those.
@@ -663,8 +679,9 @@ final class SiteRegistry {
     Set<String> domains =
         site.domainClaims().stream().map(DomainClaims::domain).collect(Collectors.toSet());
     for (String domain : domains.isEmpty() ? Set.of(site.domain()) : domains) {
-      ReceiverPolicy policy = policy(site.route(), domain);
-      wanted.put(SiteKey.of(site.route(), policy, site.refusedBy()), policy);
+      Optional<Sender> sender = separate(site.route(), site.key().sender());
+      ReceiverPolicy policy = policy(site.route(), domain, sender);
+      wanted.put(SiteKey.of(site.route(), policy, site.refusedBy(), sender), policy);
     }
     if (wanted.size() > 1) {
       return false;
@@ -682,7 +699,10 @@ final class SiteRegistry {
     return true;
   }
 
-  private ReceiverPolicy policy(Route.ToSite route, String domain) {
+  private ReceiverPolicy policy(Route.ToSite route, String domain, Optional<Sender> sender) {
+    if (sender.isPresent()) {
+      return plan.receivers().of(domain, route.mxHosts(), sender);
+    }
     if (plan.receivers().isEmpty()) {
       return ReceiverPolicy.NONE;
     }

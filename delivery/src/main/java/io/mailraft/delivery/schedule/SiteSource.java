@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
 import io.mailraft.delivery.schedule.limit.ConcurrencyWindow;
@@ -11,6 +12,7 @@ import io.mailraft.delivery.smtp.ConnectionAttempt;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -139,5 +141,10 @@ final class SiteSource implements ConnectionLimits.Claimant {
   @Override
   public void roomForConnection() {
     site.listener().onRoomForConnection(this);
+  }
+
+  @Override
+  public List<Claim> nextClaims() {
+    return site.nextClaims();
   }
 }

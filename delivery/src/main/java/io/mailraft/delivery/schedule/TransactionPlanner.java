@@ -77,7 +77,7 @@ final class TransactionPlanner {
     if (from.isEmpty()) {
       return List.of();
     }
-    Claim first = from.first().claim();
+    Claim first = from.next().claim();
     boolean separate = returnPaths.of(first).isPresent();
     return from.take(
         separate ? 1 : limits.recipients(site.name(), first.messageId(), recipientsMax));
@@ -140,6 +140,7 @@ final class TransactionPlanner {
     if (permitted == 0) {
       return List.of();
     }
+    from.onSent(work.getFirst().claim(), permitted);
     return permitted == work.size() ? work : List.copyOf(work.subList(0, permitted));
   }
 
@@ -150,7 +151,7 @@ final class TransactionPlanner {
 
   private void wait(PooledConnection pooled, int permitted, long nowNanos) {
     SendPermitQueue.Entry permitEntry = sites.permitEntry(pooled).orElseThrow();
-    permitEntry.await(pooled.site().claims(permitEntry));
+    pooled.site().awaitPermits(permitEntry);
     SiteSource siteSource = pooled.siteSource();
     boolean late = permitted == 0 && pooled.transactions == 0 && !pooled.ahead();
     if (late || siteSource.readyNanos.isPresent()) {

@@ -1,11 +1,11 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.FairQueue;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.smtp.HostExchange;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -21,7 +21,7 @@ final class UntestedSiteLimiter {
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final LinkedHashSet<Site> waiting = new LinkedHashSet<>();
+  private final FairQueue<Site> waiting = new FairQueue<>();
   private final LinkedHashSet<ConnectionCharge> unanswered = new LinkedHashSet<>();
   private int connections;
 
@@ -35,7 +35,7 @@ final class UntestedSiteLimiter {
   }
 
   /** Returns the sites that wait for a connection of the share. */
-  SequencedSet<Site> waiting() {
+  FairQueue<Site> waiting() {
     return waiting;
   }
 

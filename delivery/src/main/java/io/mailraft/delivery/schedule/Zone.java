@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyAction;
@@ -277,7 +278,11 @@ public final class Zone
       try {
         for (int i = 0; i < claims.size(); i++) {
           Claim claim = claims.get(i);
-          DomainClaims domainClaims = claimLimiter.of(claim.domain(), now);
+          DomainClaims domainClaims =
+              claimLimiter.of(
+                  claim.domain(),
+                  Optional.of(claim.flow().sender()).filter(current.receivers()::hasActionFor),
+                  now);
           domainClaims.onTaken();
           counted.add(domainClaims);
           accept(
@@ -402,7 +407,7 @@ public final class Zone
       for (Map.Entry<String, Route> entry : routes.entrySet()) {
         List<ActiveClaim> claims = resolving.remove(entry.getKey());
         if (claims != null) {
-          claimLimiter.onLookupEnded(claims.getFirst().domainClaims(), now);
+          claims.forEach(claim -> claimLimiter.onLookupEnded(claim.domainClaims(), now));
           addToSite(entry.getKey(), entry.getValue(), claims, now, arrived, outcomes);
         }
       }
@@ -432,11 +437,11 @@ public final class Zone
       case Route.ToSite toSite when suspensions.site(toSite.hostNames()).isPresent() ->
           returnSuspended(claims, suspensions.site(toSite.hostNames()).get());
       case Route.ToSite toSite -> {
-        Site site = sites.of(toSite, domain);
         for (ActiveClaim claim : claims) {
+          Site site = sites.of(toSite, domain, claim.domainClaims().sender());
           sites.add(site, claim, nowNanos);
+          arrived.computeIfAbsent(site, key -> new ArrayList<>()).add(claim);
         }
-        arrived.computeIfAbsent(site, key -> new ArrayList<>()).addAll(claims);
       }
       case Route.Refused(SmtpReply reply) -> {
         claims.forEach(claim -> sites.onUnrouted(claim.domainClaims()));
@@ -613,7 +618,11 @@ public final class Zone
       scheduler.removeIfEmpty(site);
     }
     for (SiteRegistry.Moving moving : changes.moving()) {
-      Site site = sites.of(moving.route(), moving.claim().claim().domain());
+      Site site =
+          sites.of(
+              moving.route(),
+              moving.claim().claim().domain(),
+              moving.claim().domainClaims().sender());
       sites.add(site, moving.claim(), nowNanos);
     }
     for (Site site : List.copyOf(sites.all())) {
@@ -766,8 +775,13 @@ public final class Zone
               case CONNECTION -> true;
               case RECIPIENTS ->
                   siteSource.health().onRefused(classification.category(), mailboxes);
-              case DELIVERY -> false;
+              case SENDER, DELIVERY -> false;
             };
+    Optional<Sender> sender =
+        recipients.stream()
+            .filter(_ -> classification.scope() == Classification.Scope.SENDER)
+            .map(recipient -> recipient.claim().flow().sender())
+            .findFirst();
     List<AutomationRule> rules;
     RefusalListener.Traffic traffic;
     String site;
@@ -775,6 +789,11 @@ public final class Zone
       Site refusing = siteSource.site();
       long now = System.nanoTime();
       refusing.traffic.onRefused(recipients.size(), now);
+      TrafficMeter meter =
+          sender.map(named -> refusing.trafficOf(named, now)).orElse(refusing.traffic);
+      if (meter != refusing.traffic) {
+        meter.onRefused(recipients.size(), now);
+      }
       rules =
           refusing.settings().get(ReceiverKey.AUTOMATION).rules(classification.category()).stream()
               .filter(rule -> counts(rule, classification))
@@ -785,9 +804,7 @@ public final class Zone
       }
       // Not the other MX hosts: anybody can list those of a large receiver next to their own.
       site = assignment.receivers().siteName(List.of(AttemptRoute.hostName(host)));
-      traffic =
-          new RefusalListener.Traffic(
-              refusing.traffic.sentPerMinute(now), refusing.traffic.acceptedPerMinute(now));
+      traffic = new RefusalListener.Traffic(meter.sentPerMinute(now), meter.acceptedPerMinute(now));
     }
     Optional<String> mailbox =
         classification.scope() == Classification.Scope.CONNECTION
@@ -804,6 +821,7 @@ public final class Zone
                 reply,
                 classification,
                 mailbox,
+                sender,
                 rules,
                 traffic));
     return concernsOthers;
@@ -838,7 +856,8 @@ public final class Zone
   private static boolean counts(AutomationRule rule, Classification refusal) {
     return switch (refusal.category()) {
       // A limit of one recipient says nothing about the site.
-      case RATE_LIMITED -> refusal.action() != ReplyAction.DEFER;
+      case RATE_LIMITED ->
+          refusal.action() != ReplyAction.DEFER || refusal.scope() == Classification.Scope.SENDER;
       // One vague text, or a listed link in the message, must not pause a source for hours.
       case IP_BLOCKLISTED ->
           refusal.action() == ReplyAction.PAUSE_SOURCE
@@ -856,6 +875,7 @@ public final class Zone
       AutomationRule rule, Classification refusal, boolean concernsOthers) {
     return concernsOthers
         || rule.action() == AutomationRule.Action.ALERT
+        || refusal.scope() == Classification.Scope.SENDER
         || (rule.times() > 1 && refusal.scope() == Classification.Scope.RECIPIENTS);
   }
 
@@ -1152,9 +1172,11 @@ public final class Zone
   }
 
   /** Returns the status of a domain's claims. */
-  public DomainStatus domainStatus(String domain) {
+  public DomainStatus domainStatus(String domain, Sender sender) {
     synchronized (lock) {
-      Optional<DomainClaims> claims = claimLimiter.known(domain);
+      Optional<DomainClaims> claims =
+          claimLimiter.known(
+              domain, Optional.of(sender).filter(assignment.receivers()::hasActionFor));
       return statusReader()
           .status(
               claims,

@@ -325,7 +325,7 @@ final class ZoneConnections {
       return true;
     }
     if (!permits.get().waits()) {
-      permits.get().await(site.claims(permits.get()));
+      site.awaitPermits(permits.get());
     }
     return false;
   }
@@ -686,7 +686,7 @@ final class ZoneConnections {
   private SmtpTransaction<ActiveClaim> begin(PooledConnection pooled, List<ActiveClaim> work) {
     boolean reused = pooled.transactions++ > 0;
     handovers.onWaiting(pooled.site(), System.nanoTime());
-    pooled.site().traffic.onSent(work.size(), System.nanoTime());
+    pooled.site().onSent(work.getFirst().claim().flow().sender(), work.size(), System.nanoTime());
     SmtpTransaction<ActiveClaim> transaction =
         new SmtpTransaction<>(
             pooled.connection(),

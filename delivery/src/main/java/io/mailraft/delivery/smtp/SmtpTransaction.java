@@ -709,9 +709,13 @@ public final class SmtpTransaction<R extends Recipient>
     return category != ReplyCategory.GREYLISTED && category != ReplyCategory.IP_BLOCKLISTED;
   }
 
-  /** Returns false if a stranger may have chosen the words of a refusal. */
+  /**
+   * Returns false if a stranger may have chosen the words of a refusal, or if it concerns one
+   * sender.
+   */
   private boolean mayConcernSite(SmtpReply reply) {
-    return connection.classify(reply).scope() != Classification.Scope.DELIVERY;
+    Classification.Scope scope = connection.classify(reply).scope();
+    return scope != Classification.Scope.DELIVERY && scope != Classification.Scope.SENDER;
   }
 
   private void learnRecipients(SmtpReply reply, int most) {

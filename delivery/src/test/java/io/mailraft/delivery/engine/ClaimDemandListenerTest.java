@@ -2,6 +2,7 @@ package io.mailraft.delivery.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.receiver.Throttle.Scope;
 import io.mailraft.config.value.HostPort;
@@ -230,7 +231,8 @@ class ClaimDemandListenerTest {
           .hasSize(1)
           .allMatch(Outcome.Delivered.class::isInstance);
       assertThat(feeder.returned()).isZero();
-      DomainStatus status = rig.engine.domainStatus("default", "s0.example").orElseThrow();
+      DomainStatus status =
+          rig.engine.domainStatus("default", "s0.example", Sender.NONE).orElseThrow();
       assertThat(status.limit()).isPresent();
       assertThat(status.zoneHeld()).isLessThanOrEqualTo(status.zoneWanted());
     }

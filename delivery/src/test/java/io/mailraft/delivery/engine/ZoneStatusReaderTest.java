@@ -3,6 +3,7 @@ package io.mailraft.delivery.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.receiver.Throttle.Scope;
 import io.mailraft.config.value.HostPort;
@@ -166,13 +167,18 @@ class ZoneStatusReaderTest {
       assertThat(users)
           .extracting(ConnectionUsage::zone, ConnectionUsage::site, ConnectionUsage::connections)
           .containsExactly(tuple("default", site, 1));
-      DomainStatus status = rig.engine.domainStatus("default", "to.example").orElseThrow();
+      DomainStatus status =
+          rig.engine.domainStatus("default", "to.example", Sender.NONE).orElseThrow();
       assertThat(status.sites()).extracting(SiteStatus::site).containsExactly(site);
       assertThat(status.limit()).isEmpty();
       assertThat(status.held()).isEqualTo(2);
       assertThat(status.connections()).isEqualTo(1);
       assertThat(status.connectionsMax()).isEqualTo(1);
-      assertThat(rig.engine.domainStatus("default", "nobody.example").orElseThrow().sites())
+      assertThat(
+              rig.engine
+                  .domainStatus("default", "nobody.example", Sender.NONE)
+                  .orElseThrow()
+                  .sites())
           .isEmpty();
       stop.gate.countDown();
       rig.await(3);
@@ -214,7 +220,7 @@ class ZoneStatusReaderTest {
     try (SmtpSink sink = sink(SinkScript.OBEDIENT);
         Rig rig = Rig.to(sink.port()).start()) {
       assertThat(rig.engine.sites("none")).isEmpty();
-      assertThat(rig.engine.domainStatus("none", "to.example")).isEmpty();
+      assertThat(rig.engine.domainStatus("none", "to.example", Sender.NONE)).isEmpty();
       assertThat(rig.engine.progress("000000000000000000", 1).join()).isEmpty();
       rig.engine.stop(Rig.TIMEOUT).join();
       assertThat(rig.engine.progress("000000000000000000", 1).join()).isEmpty();

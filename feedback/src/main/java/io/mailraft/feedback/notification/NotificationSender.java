@@ -37,7 +37,7 @@ import io.mailraft.queue.store.StoreException;
 import io.mailraft.queue.submit.Notifications;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.EmailAddresses;
-import io.mailraft.security.account.ReservedDomains;
+import io.mailraft.security.account.Reservations;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.InetAddress;
@@ -81,7 +81,7 @@ public final class NotificationSender implements AutoCloseable {
   private final MailraftConfig config;
   private final ZoneChooser zones;
   private final BiPredicate<String, String> isForwarded;
-  private final Supplier<Optional<ReservedDomains>> reserved;
+  private final Supplier<Optional<Reservations>> reserved;
   private final InstantSource clock;
   private final Map<NotificationKind, Counter> counters = new EnumMap<>(NotificationKind.class);
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
@@ -103,7 +103,7 @@ public final class NotificationSender implements AutoCloseable {
       MailraftConfig config,
       ZoneChooser zones,
       BiPredicate<String, String> isForwarded,
-      Supplier<Optional<ReservedDomains>> reserved,
+      Supplier<Optional<Reservations>> reserved,
       InstantSource clock,
       MeterRegistry metrics) {
     for (NotificationKind kind :
@@ -316,7 +316,7 @@ public final class NotificationSender implements AutoCloseable {
    * @param parent begins with a dot, like the subdomain
    */
   private boolean isReservedBelow(String parent, String subdomain) {
-    Optional<ReservedDomains> domains = reserved.get();
+    Optional<Reservations> domains = reserved.get();
     int end = subdomain.length() - parent.length();
     for (int dot = 0; dot < end; dot = subdomain.indexOf('.', dot + 1)) {
       if (domains.isEmpty() || domains.get().contains(subdomain.substring(dot + 1))) {

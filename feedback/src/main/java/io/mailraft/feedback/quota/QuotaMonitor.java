@@ -8,6 +8,7 @@ import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
+import io.mailraft.config.quota.Quota;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
@@ -88,11 +89,13 @@ public final class QuotaMonitor implements AutoCloseable {
 
     AddClusterEvent event() {
       boolean account = counter.scope() == QuotaCounter.Scope.ACCOUNT;
+      boolean high = counter.unit() == Quota.Unit.HIGH_PRIORITY;
+      String consequence = high ? "messages get the priority normal" : "messages are rejected";
       String quota =
           "the quota of %d %s per %s"
               .formatted(
                   grant.getLimit(),
-                  QuotaCounter.word(counter.unit()),
+                  high ? "recipients with high priority" : QuotaCounter.word(counter.unit()),
                   QuotaCounter.word(counter.period()));
       return AddClusterEvent.newBuilder()
           .setKind(kind)
@@ -100,7 +103,7 @@ public final class QuotaMonitor implements AutoCloseable {
           .setDomain(account ? "" : counter.key())
           .setText(
               kind == ClusterEventKind.QUOTA_EXCEEDED
-                  ? "messages are rejected because of " + quota
+                  ? consequence + " because of " + quota
                   : NEARLY_PERCENT + " % of " + quota + " are used")
           .setUntilMillis(grant.getWindowMillis() + counter.lengthMillis())
           .build();

@@ -85,7 +85,11 @@ public final class ReportRecipients implements RecipientDomains {
     String domain = domainOf(recipient).orElse("");
     String local = localPart(recipient);
     boolean reports = domain.equals(current.get().domain());
-    if (!reports && !forwarded.isSrsDomain(domain)) {
+    // The signature decides for the domains of accounts, so reports also arrive after such a domain
+    // was changed.
+    if (!reports
+        && !forwarded.isSrsDomain(domain)
+        && !ReturnPath.PATTERN.matcher(local).matches()) {
       return Optional.of(NOT_HERE);
     }
     if (isPostmaster(local)) {

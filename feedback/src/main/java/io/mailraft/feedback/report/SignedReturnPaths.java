@@ -7,6 +7,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +42,7 @@ public final class SignedReturnPaths implements ReturnPaths {
   private final CurrentSettings document;
   private final SecretStore secrets;
   private final InstantSource clock;
+  private final Function<String, SendingPolicy> accounts;
   private volatile Optional<byte[]> key = Optional.empty();
 
   /** Rounds in which the key could not be read. Nodes that have just started need a few. */
@@ -47,8 +50,14 @@ public final class SignedReturnPaths implements ReturnPaths {
 
   /**
    * @param document current cluster document; empty before the node has read one
+   * @param accounts returns the settings of the account with an id
    */
-  public SignedReturnPaths(CurrentSettings document, SecretStore secrets, InstantSource clock) {
+  public SignedReturnPaths(
+      CurrentSettings document,
+      SecretStore secrets,
+      InstantSource clock,
+      Function<String, SendingPolicy> accounts) {
+    this.accounts = accounts;
     this.document = document;
     this.secrets = secrets;
     this.clock = clock;
@@ -102,7 +111,13 @@ public final class SignedReturnPaths implements ReturnPaths {
             MessageId.parse(claim.messageId()),
             claim.seq(),
             (int) (bornMillis / DAY_MILLIS) + VALID_DAYS);
-    return Optional.of(path.sign(signing.get()) + '@' + current.get().domain());
+    return Optional.of(
+        path.sign(signing.get())
+            + '@'
+            + accounts
+                .apply(claim.flow().sender().account())
+                .returnPathDomain()
+                .orElse(current.get().domain()));
   }
 
   /** Returns the settings for mail of a zone; empty if it keeps its senders. */

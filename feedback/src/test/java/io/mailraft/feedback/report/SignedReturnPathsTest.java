@@ -10,6 +10,7 @@ import io.mailraft.feedback.report.SignedReturnPaths.Validity;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -65,7 +66,10 @@ final class SignedReturnPathsTest {
     try (PeriodicTasks tasks = new PeriodicTasks()) {
       SignedReturnPaths paths =
           new SignedReturnPaths(
-              () -> Optional.of(document), new SecretStore(key, agreement, queue.entries()), clock);
+              () -> Optional.of(document),
+              new SecretStore(key, agreement, queue.entries()),
+              clock,
+              _ -> SendingPolicy.DEFAULT);
       assertThat(paths.of(claim("default", "shop@example.com", Duration.ZERO))).isEmpty();
       assertThat(paths.check("bob")).isEqualTo(Validity.FORGED);
       assertThat(paths.check("bounce-" + "0".repeat(18) + "-1-1-" + "0".repeat(20)))

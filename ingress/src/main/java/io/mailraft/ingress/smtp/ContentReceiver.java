@@ -113,7 +113,8 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
             case MAIL_LOOP -> Reply.MAIL_LOOP;
             case SEVERAL_FROM_FIELDS ->
                 Reply.of(550, "5.7.1", "The message has more than one From field");
-            case INVALID_TAGS -> Reply.of(554, "5.6.0", String.valueOf(e.getMessage()));
+            case INVALID_TAGS, INVALID_PRIORITY, INVALID_LIST, NO_UNSUBSCRIBE ->
+                Reply.of(554, "5.6.0", String.valueOf(e.getMessage()));
           });
     } catch (HookException e) {
       refuse(Reply.of(e.code(), e.enhanced(), e.text()));

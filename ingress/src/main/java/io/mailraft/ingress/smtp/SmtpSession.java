@@ -418,7 +418,7 @@ final class SmtpSession {
         clientName,
         helo.orElse(""),
         protocol(smtpUtf8),
-        account.map(Account::name).orElse(""),
+        account.map(Account::id).orElse(""),
         channel.tls().map(TlsIdentity::words).orElse(""),
         listenerContext.config().trustRouting()
             || account.filter(Account::trustRouting).isPresent(),
@@ -428,11 +428,11 @@ final class SmtpSession {
   private SenderRights rights() {
     ListenerSecurity security = listenerContext.security();
     return account
-        .map(known -> SenderRights.of(known, security::reservedDomains))
+        .map(known -> SenderRights.of(known, security::reservations))
         .orElseGet(
             () ->
                 SenderRights.withoutAccount(
-                    true, listenerContext.config().auth(), security::reservedDomains));
+                    true, listenerContext.config().auth(), security::reservations));
   }
 
   /** Writes a refused message to the message log. */

@@ -5,6 +5,7 @@ import io.mailraft.api.log.BodyForm;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.content.BodyScanner;
 import io.mailraft.ingress.submission.InvalidContentException.Fault;
 import io.mailraft.mail.header.HeaderSectionFilter;
@@ -327,6 +328,8 @@ public final class IncomingMessage implements AutoCloseable {
       throws InvalidContentException, QueueException, HookException {
     ParsedHeaders messageHeaders = parsedHeaders.orElseThrow();
     Set<String> tags = tags(messageHeaders);
+    QueueInstructions instructions =
+        new QueueInstructions(context.rules(), options, messageHeaders, hookDecision, clientInfo);
     Upload complete = upload.orElseThrow();
     RecipientRoutes routes =
         new RecipientRoutes(context, clientInfo, routed(messageHeaders), sender, hookDecision);
@@ -340,6 +343,7 @@ public final class IncomingMessage implements AutoCloseable {
             .setEightBit(mail.eightBit() || scanned.eightBit())
             .setSmtpUtf8(
                 beyondAscii(sender, recipients) || (mail.smtpUtf8() && headers.beyondAscii()))
+            .setSenderDomain(routes.input().senderDomain().flatMap(DomainName::of).orElse(""))
             .setListener(context.listener())
             .setOrigin(clientInfo.originText())
             .setOriginHost(clientInfo.originHost())
@@ -374,7 +378,11 @@ public final class IncomingMessage implements AutoCloseable {
     hookDecision.writeTo(envelope);
     MessageId id =
         store(
-            complete, envelope.build(), recipients, senderDomains(messageHeaders, routes.input()));
+            complete,
+            envelope.build(),
+            instructions,
+            recipients,
+            senderDomains(messageHeaders, routes.input()));
     SkippedZoneLog.log(LOG, id, routes.skipped());
     return new AcceptedMessage(id, recipients.size(), complete.bytes(), !id.equals(complete.id()));
   }
@@ -451,7 +459,11 @@ public final class IncomingMessage implements AutoCloseable {
    * is returned.
    */
   private MessageId store(
-      Upload complete, Envelope envelope, List<Recipient> recipients, Set<String> senderDomains)
+      Upload complete,
+      Envelope envelope,
+      QueueInstructions instructions,
+      List<Recipient> recipients,
+      Set<String> senderDomains)
       throws QueueException {
     try (var _ = context.idempotencyLocks().take(options.key())) {
       Optional<MessageId> first = context.known(options);
@@ -470,7 +482,8 @@ public final class IncomingMessage implements AutoCloseable {
         return first.orElseThrow(() -> e);
       }
       try {
-        MessageId id = complete.commit(envelope, recipients);
+        MessageId id =
+            complete.commit(instructions.complete(envelope, recipients.size()), recipients);
         if (!id.equals(complete.id())) {
           reservation.giveBack();
         }

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.value.ListNames;
 import io.mailraft.config.value.MimeLimits;
 
 /** Thrown if the content of a message exceeds a limit. */
@@ -26,7 +27,17 @@ public final class InvalidContentException extends Exception {
     /** X-Mailraft-Tag has too many tags, or a tag that is too long. */
     INVALID_TAGS(
         "a message can have at most %d tags (X-Mailraft-Tag) with up to %d characters"
-            .formatted(SubmissionOptions.TAGS_MAX, SubmissionOptions.TAG_CHARS_MAX));
+            .formatted(SubmissionOptions.TAGS_MAX, SubmissionOptions.TAG_CHARS_MAX)),
+
+    /** X-Mailraft-Priority has an unknown value. */
+    INVALID_PRIORITY("X-Mailraft-Priority must be high, normal or low"),
+
+    /** X-Mailraft-Unsubscribe-List has an invalid name. */
+    INVALID_LIST("X-Mailraft-Unsubscribe-List must have " + ListNames.FORM),
+
+    /** The message names a list, but recipients could not unsubscribe. */
+    NO_UNSUBSCRIBE(
+        "the message names a list to unsubscribe from, but the operator has not set unsubscribe.url in the cluster document");
 
     private final String text;
 

@@ -1,11 +1,13 @@
 package io.mailraft.ingress.submission;
 
 import io.mailraft.api.log.Recipient;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.policy.hook.HookMessage;
 import io.mailraft.policy.hook.RecipientAddress;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.router.MessageRouter;
 import io.mailraft.router.RoutingHeaders;
@@ -17,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Choice of the zone for each recipient of one message. */
 final class RecipientRoutes {
@@ -25,6 +28,7 @@ final class RecipientRoutes {
   private final RoutingHeaders headers;
   private final String sender;
   private final HookDecision decision;
+  private final Predicate<String> openZones;
   private final RoutingInput input;
   private final MessageRouter router;
   private final Set<SkippedZone> skipped = new LinkedHashSet<>();
@@ -32,13 +36,16 @@ final class RecipientRoutes {
   /**
    * @param sender reverse path without brackets
    * @param decision decision of hooks about the whole message
+   * @throws QueueException if the node has not read the accounts yet
    */
   RecipientRoutes(
       SubmissionContext context,
       ClientInfo client,
       RoutingHeaders headers,
       String sender,
-      HookDecision decision) {
+      HookDecision decision)
+      throws QueueException {
+    this.openZones = client.rights().openZones();
     this.context = context;
     this.client = client;
     this.headers = headers;
@@ -49,7 +56,13 @@ final class RecipientRoutes {
   }
 
   private RoutingInput input(HookDecision by) {
-    return by.submission(headers, sender, client.origin(), client.trusted());
+    // Hooks belong to the operator, and can choose any zone.
+    return by.submission(headers, sender, client.origin(), client.trusted())
+        .ofAccount(
+            client.rights().limits().policy().ownZone(),
+            zone ->
+                openZones.test(zone)
+                    || by.zone().filter(named -> AsciiCase.equal(named.strip(), zone)).isPresent());
   }
 
   /** Returns the properties of the message for routing. */
@@ -94,6 +107,7 @@ final class RecipientRoutes {
               .setZone(zone.zone())
               .setNotify(address.conditions())
               .setOriginal(address.originalRecipient());
+      own.priority().map(Flows::stored).ifPresent(recipient::setPriority);
       own.hold().or(decision::hold).ifPresent(recipient::setHeld);
       own.discard().or(decision::discard).ifPresent(recipient::setDiscarded);
       own.defer()

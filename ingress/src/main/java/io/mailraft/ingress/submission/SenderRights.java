@@ -4,36 +4,40 @@ import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
-import io.mailraft.security.account.ReservedDomains;
+import io.mailraft.security.account.Reservations;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
  * Rights of a client that submits mail.
  *
  * @param maySend whether the client can submit mail at all
- * @param reserved returns the domains that accounts have now; empty before the node has read them
+ * @param reserved returns the domains and zones that accounts have now; empty before the node has
+ *     read them
  */
 public record SenderRights(
-    boolean maySend, AccountLimits limits, Supplier<Optional<ReservedDomains>> reserved) {
+    boolean maySend, AccountLimits limits, Supplier<Optional<Reservations>> reserved) {
   /** No right to send. */
   public static final SenderRights NONE =
       new SenderRights(false, AccountLimits.NONE, Optional::empty);
 
   /** Rights of the node itself, and of operators on the admin port. */
   public static final SenderRights UNLIMITED =
-      new SenderRights(true, AccountLimits.ANY_DOMAIN, () -> Optional.of(ReservedDomains.NONE));
+      new SenderRights(true, AccountLimits.ANY_DOMAIN, () -> Optional.of(Reservations.NONE));
 
   /** Returns the rights of an account. */
-  public static SenderRights of(Account account, Supplier<Optional<ReservedDomains>> reserved) {
+  public static SenderRights of(Account account, Supplier<Optional<Reservations>> reserved) {
     return new SenderRights(account.has(AccessRight.SEND), account.limits(), reserved);
   }
 
   /** Returns the rights of a client that a listener admits without an account. */
   public static SenderRights withoutAccount(
-      boolean maySend, ListenerAuth listener, Supplier<Optional<ReservedDomains>> reserved) {
+      boolean maySend, ListenerAuth listener, Supplier<Optional<Reservations>> reserved) {
     return new SenderRights(
         maySend && !listener.required(),
         listener.anyDomain() ? AccountLimits.ANY_DOMAIN : AccountLimits.NONE,
@@ -71,7 +75,19 @@ public record SenderRights(
     return limits.anyDomain() ? Optional.empty() : reservedNow().closestParent(domain, limits);
   }
 
-  private ReservedDomains reservedNow() throws QueueException {
+  /**
+   * Returns a test of whether mail of the client can enter a zone. The default zone is never
+   * reserved.
+   *
+   * @throws QueueException if the node has not read the accounts yet
+   */
+  public Predicate<String> openZones() throws QueueException {
+    Set<String> owned = reservedNow().zones();
+    return zone ->
+        !owned.contains(zone) || limits.namesZone(zone) || zone.equals(Router.DEFAULT_ZONE);
+  }
+
+  private Reservations reservedNow() throws QueueException {
     return reserved
         .get()
         .orElseThrow(() -> new QueueException(Reason.BUSY, "the accounts are not read yet"));

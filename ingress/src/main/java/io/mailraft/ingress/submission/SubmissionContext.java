@@ -137,8 +137,18 @@ public final class SubmissionContext {
         hideClientAddress,
         scheduleByDate,
         new SubmissionPath(
-            path.node(), uploads, path.zones(), path.clock(), path.heap(), path.hooks()),
+            path.node(),
+            uploads,
+            path.zones(),
+            path.clock(),
+            path.heap(),
+            path.hooks(),
+            path.rules()),
         idempotencyLocks);
+  }
+
+  SubmissionRules rules() {
+    return path.rules();
   }
 
   ZoneChooser zones() {

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.flow.Priority;
 import io.mailraft.queue.model.RequestKey;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +15,8 @@ import java.util.Optional;
  *     milliseconds; 0 for no limit
  * @param zone zone that the client has selected
  * @param key idempotency key of the request
+ * @param priority priority in the queue
+ * @param unsubscribeList list from which the recipients can unsubscribe (RFC 8058)
  */
 public record SubmissionOptions(
     List<String> tags,
@@ -21,7 +24,9 @@ public record SubmissionOptions(
     long sendAtMillis,
     long deliverByMillis,
     Optional<String> zone,
-    Optional<RequestKey> key) {
+    Optional<RequestKey> key,
+    Optional<Priority> priority,
+    Optional<String> unsubscribeList) {
 
   /** Maximum number of tags of a message. */
   public static final int TAGS_MAX = 16;
@@ -35,5 +40,24 @@ public record SubmissionOptions(
 
   public SubmissionOptions {
     tags = List.copyOf(tags);
+  }
+
+  /** Creates options without a priority and a list. */
+  public SubmissionOptions(
+      List<String> tags,
+      String metadata,
+      long sendAtMillis,
+      long deliverByMillis,
+      Optional<String> zone,
+      Optional<RequestKey> key) {
+    this(
+        tags,
+        metadata,
+        sendAtMillis,
+        deliverByMillis,
+        zone,
+        key,
+        Optional.empty(),
+        Optional.empty());
   }
 }

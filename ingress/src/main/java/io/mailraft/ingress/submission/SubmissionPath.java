@@ -16,6 +16,7 @@ import java.util.function.Supplier;
  * @param clock clock for Date fields and the time of acceptance
  * @param heap memory budget for messages that are being received
  * @param hooks returns the current hooks, which the caller closes
+ * @param rules rules for priorities, header fields and lists
  */
 public record SubmissionPath(
     String node,
@@ -23,7 +24,19 @@ public record SubmissionPath(
     ZoneChooser zones,
     InstantSource clock,
     HeapBudget heap,
-    Supplier<HookChain> hooks) {
+    Supplier<HookChain> hooks,
+    SubmissionRules rules) {
+  /** Creates a path without rules, for messages of operators. */
+  public SubmissionPath(
+      String node,
+      MessageSubmission uploads,
+      ZoneChooser zones,
+      InstantSource clock,
+      HeapBudget heap,
+      Supplier<HookChain> hooks) {
+    this(node, uploads, zones, clock, heap, hooks, SubmissionRules.NONE);
+  }
+
   /** Creates a path without hooks, for reports and for messages of the node itself. */
   public SubmissionPath(
       String node,

@@ -17,8 +17,9 @@ import java.util.UUID;
 
 /**
  * Filter of the header section of an incoming message: removes Bcc, Resent-Bcc, X-Sending-Zone and
- * X-Mailraft-Tag, and adds a missing Message-ID and Date. An mbox separator ({@code From
- * a@b.example Sat Jan 3 01:05:34 2026}) before the first field is removed.
+ * the fields X-Mailraft-Tag, X-Mailraft-Priority and X-Mailraft-Unsubscribe-List, and adds a
+ * missing Message-ID and Date. An mbox separator ({@code From a@b.example Sat Jan 3 01:05:34 2026})
+ * before the first field is removed.
  *
  * <p>The caller passes content to {@link #accept} until the section is {@link #complete}. The rest
  * of the content is the body. {@link #seal} then adds missing fields. After that, {@link #bytes}
@@ -104,6 +105,8 @@ public final class HeaderSectionFilter {
   private Optional<String> subjectValue = Optional.empty();
   private Optional<String> sendingZoneValue = Optional.empty();
   private final List<String> tagValues = new ArrayList<>(0);
+  private Optional<String> priorityValue = Optional.empty();
+  private Optional<String> unsubscribeListValue = Optional.empty();
 
   /**
    * Creates a filter.
@@ -237,8 +240,8 @@ public final class HeaderSectionFilter {
         messageIdValue.get(),
         subjectValue.orElse(""),
         fromValue,
-        sendingZoneValue,
-        tagValues);
+        new ParsedHeaders.Removed(
+            sendingZoneValue, List.copyOf(tagValues), priorityValue, unsubscribeListValue));
   }
 
   /** Returns the heap use in bytes. It does not grow while a small section is read. */
@@ -379,7 +382,9 @@ public final class HeaderSectionFilter {
                   || hasName("resent-bcc");
           case 14 -> processSendingZone() || processTag() || processMarker("auto-submitted", "no");
           case 16 -> processMarker("list-unsubscribe", "");
+          case 19 -> processPriority();
           case 24 -> processMarker("x-auto-response-suppress", "none");
+          case 27 -> processUnsubscribeList();
           default -> false;
         };
     if (drop) {
@@ -473,11 +478,28 @@ public final class HeaderSectionFilter {
     if (!hasName("x-sending-zone")) {
       return false;
     }
-    String value = value();
-    if (sendingZoneValue.isEmpty() && !value.isEmpty()) {
-      sendingZoneValue = Optional.of(kept(value));
-    }
+    sendingZoneValue = sendingZoneValue.or(this::keptValue);
     return true;
+  }
+
+  private boolean processPriority() {
+    if (!hasName("x-mailraft-priority")) {
+      return false;
+    }
+    priorityValue = priorityValue.or(this::keptValue);
+    return true;
+  }
+
+  private boolean processUnsubscribeList() {
+    if (!hasName("x-mailraft-unsubscribe-list")) {
+      return false;
+    }
+    unsubscribeListValue = unsubscribeListValue.or(this::keptValue);
+    return true;
+  }
+
+  private Optional<String> keptValue() {
+    return Optional.of(value()).filter(value -> !value.isEmpty()).map(this::kept);
   }
 
   private boolean processTag() {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /**
  * Header fields of a message that routing and the queue need. Values are unfolded and trimmed, but
@@ -23,22 +24,26 @@ public final class ParsedHeaders implements RoutingHeaders {
   private final String messageId;
   private final String subjectValue;
   private final Optional<String> fromValue;
-  private final Optional<String> sendingZone;
-  private final List<String> tagValues;
+  private final Removed removed;
+
+  /** Values of the fields that are instructions for this relay, and are not stored. */
+  record Removed(
+      Optional<String> sendingZone,
+      List<String> tags,
+      Optional<String> priority,
+      Optional<String> unsubscribeList) {}
 
   ParsedHeaders(
       HeaderFields fields,
       String messageId,
       String subjectValue,
       Optional<String> fromValue,
-      Optional<String> sendingZone,
-      List<String> tagValues) {
+      Removed removed) {
     this.fields = fields;
     this.messageId = messageId;
     this.subjectValue = subjectValue;
     this.fromValue = fromValue;
-    this.sendingZone = sendingZone;
-    this.tagValues = List.copyOf(tagValues);
+    this.removed = removed;
   }
 
   /**
@@ -72,24 +77,43 @@ public final class ParsedHeaders implements RoutingHeaders {
   /** Returns the value of X-Sending-Zone, a field that is removed before the message is stored. */
   @Override
   public Optional<String> sendingZone() {
-    return sendingZone;
+    return removed.sendingZone();
   }
 
   /** Returns the tags in X-Mailraft-Tag, a field that is removed before the message is stored. */
   public List<String> tags() {
-    return tagValues.stream()
+    return removed.tags().stream()
         .map(SubjectText::of)
         .filter(tag -> !tag.isEmpty())
         .distinct()
         .toList();
   }
 
-  /** Returns the removed fields that still have an effect: X-Sending-Zone and X-Mailraft-Tag. */
+  /**
+   * Returns the value of X-Mailraft-Priority, a field that is removed before the message is stored.
+   */
+  public Optional<String> priority() {
+    return removed.priority();
+  }
+
+  /**
+   * Returns the value of X-Mailraft-Unsubscribe-List, a field that is removed before the message is
+   * stored.
+   */
+  public Optional<String> unsubscribeList() {
+    return removed.unsubscribeList();
+  }
+
+  /** Returns the removed fields that still have an effect. */
   public byte[] removedFields() {
-    StringBuilder removed = new StringBuilder();
-    sendingZone.ifPresent(zone -> removed.append("X-Sending-Zone: ").append(zone).append("\r\n"));
-    tagValues.forEach(tag -> removed.append("X-Mailraft-Tag: ").append(tag).append("\r\n"));
-    return removed.toString().getBytes(StandardCharsets.UTF_8);
+    StringBuilder text = new StringBuilder();
+    BiConsumer<String, String> add =
+        (name, value) -> text.append(name).append(": ").append(value).append("\r\n");
+    removed.sendingZone().ifPresent(zone -> add.accept("X-Sending-Zone", zone));
+    removed.tags().forEach(tag -> add.accept("X-Mailraft-Tag", tag));
+    removed.priority().ifPresent(priority -> add.accept("X-Mailraft-Priority", priority));
+    removed.unsubscribeList().ifPresent(list -> add.accept("X-Mailraft-Unsubscribe-List", list));
+    return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /**

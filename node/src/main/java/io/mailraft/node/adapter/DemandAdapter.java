@@ -5,6 +5,7 @@ import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.SendPermits;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.grants.SlotSpacing;
+import io.mailraft.queue.shard.claim.LimitScope;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -91,12 +92,12 @@ public final class DemandAdapter implements SendPermits, ClaimDemandListener {
   }
 
   @Override
-  public void limitDomain(String zone, String domain, int claims) {
-    queue.limitDomain(zone, domain, claims);
+  public void limitDomain(String zone, String domain, String sender, int claims) {
+    queue.limitDomain(new LimitScope(zone, domain, sender), claims);
   }
 
   @Override
-  public void unlimitDomain(String zone, String domain) {
-    queue.unlimitDomain(zone, domain);
+  public void unlimitDomain(String zone, String domain, String sender) {
+    queue.unlimitDomain(new LimitScope(zone, domain, sender));
   }
 }

@@ -9,6 +9,7 @@ import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredIncidents;
+import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
@@ -21,6 +22,7 @@ import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.ClaimedDelivery;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
@@ -59,6 +61,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
     Map<MessageId, MessageMetadata> metadata = new HashMap<>();
     List<Claim> claims = new ArrayList<>(claimed.size());
     for (ClaimedDelivery delivery : claimed) {
+      Flow flow = Flows.of(delivery.delivery());
       claims.add(
           new Claim(
               delivery.id().toString(),
@@ -73,7 +76,9 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               others(delivery.others()),
               delivery.delivery().getZoneChanges(),
               dsn(delivery),
-              incidents(delivery)));
+              incidents(delivery),
+              flow,
+              queue.weight(flow.sender().account())));
     }
     return claims;
   }

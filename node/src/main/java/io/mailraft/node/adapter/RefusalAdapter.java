@@ -49,6 +49,7 @@ public final class RefusalAdapter implements RefusalListener {
               refusal.source().equals(DefaultSources.ANY) ? unnamedSource(self) : refusal.source(),
               refusal.reply().text(),
               refusal.mailbox(),
+              refusal.sender(),
               traffic);
     }
   }

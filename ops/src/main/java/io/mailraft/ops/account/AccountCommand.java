@@ -19,6 +19,7 @@ import io.mailraft.api.admin.RemoveKeyRequest;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.config.flow.Priority;
 import io.mailraft.ops.account.AccountOptions.AccountRole;
 import io.mailraft.ops.account.AccountOptions.Expiry;
 import io.mailraft.ops.command.AdminCommand;
@@ -199,11 +200,17 @@ public final class AccountCommand extends AdminCommand {
         account,
         out -> {
           ConsoleText.Table table = new ConsoleText.Table("ACCOUNT", account.getName());
+          table.row("id", account.getId());
           table.row("roles", roles(account.getRolesList()));
           table.row("password", account.getPassword() ? "yes" : "no");
           table.row("trust routing", account.getTrustRouting() ? "yes" : "no");
           table.row("sender domains", domains(account));
           table.row("zones", list(account.getZonesList()));
+          table.row("own zone", text(account.getOwnZone(), "none"));
+          table.row("return path domain", text(account.getReturnPathDomain(), "default"));
+          table.row("weight", Math.max(1, account.getWeight()));
+          table.row("priority", text(account.getPriority(), Priority.NORMAL.text()));
+          table.row("keep complaints", account.getKeepComplaints() ? "yes" : "no");
           table.row("networks", list(account.getNetworksList()));
           table.row("expires", time(account.getUntilMillis(), "never"));
           table.row("created", time(account.getCreatedMillis(), ""));
@@ -212,12 +219,14 @@ public final class AccountCommand extends AdminCommand {
           if (account.getKeysCount() > 0) {
             out.println();
             ConsoleText.Table keys =
-                new ConsoleText.Table("KEY", "NAME", "ROLES", "CREATED", "EXPIRES", "LAST LOGIN");
+                new ConsoleText.Table(
+                    "KEY", "NAME", "ROLES", "PRIORITY", "CREATED", "EXPIRES", "LAST LOGIN");
             for (KeyInfo key : account.getKeysList()) {
               keys.row(
                   key.getId(),
                   key.getName(),
                   key.getRolesCount() == 0 ? "all" : roles(key.getRolesList()),
+                  text(key.getPriority(), "default"),
                   time(key.getCreatedMillis(), ""),
                   time(key.getUntilMillis(), "never"),
                   time(key.getLastUsedMillis(), "none"));
@@ -240,6 +249,10 @@ public final class AccountCommand extends AdminCommand {
       return own.isEmpty() ? "any" : "any; reserves " + own;
     }
     return own.isEmpty() ? "all unreserved" : own;
+  }
+
+  private static String text(String value, String none) {
+    return value.isEmpty() ? none : value;
   }
 
   private static String list(List<String> values) {
@@ -432,7 +445,13 @@ public final class AccountCommand extends AdminCommand {
                 paramLabel = "TIME",
                 converter = AccountOptions.ExpiryConverter.class,
                 description = "Time after which the key expires, like 90d (default: never).")
-            Optional<Expiry> expiry)
+            Optional<Expiry> expiry,
+        @Option(
+                names = "--priority",
+                paramLabel = "PRIORITY",
+                description =
+                    "Priority of messages that name none: high, normal or low (default: that of the account).")
+            Optional<Priority> priority)
         throws AdminException {
       AddKeyRequest request =
           AddKeyRequest.newBuilder()
@@ -442,6 +461,7 @@ public final class AccountCommand extends AdminCommand {
                   Objects.requireNonNullElse(roles, List.<AccountRole>of()).stream()
                       .map(AccountRole::toProto)
                       .toList())
+              .setPriority(priority.map(Priority::text).orElse(""))
               .setUntilMillis(expiry.map(Expiry::untilMillis).orElse(0L))
               .build();
       AddKeyResponse key = rpc(AccountsGrpc.getAddKeyMethod(), request);

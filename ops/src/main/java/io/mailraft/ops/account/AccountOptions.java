@@ -2,6 +2,7 @@ package io.mailraft.ops.account;
 
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.Role;
+import io.mailraft.config.flow.Priority;
 import io.mailraft.config.value.Durations;
 import java.time.Instant;
 import java.util.List;
@@ -74,6 +75,40 @@ final class AccountOptions {
   private @Nullable List<String> zones;
 
   @Option(
+      names = "--own-zone",
+      paramLabel = "ZONE",
+      description =
+          "Zone of all its mail. The zone is then reserved for the accounts that have it. '' lets the routing rules decide (default).")
+  private Optional<String> ownZone = Optional.empty();
+
+  @Option(
+      names = "--return-path-domain",
+      paramLabel = "DOMAIN",
+      description =
+          "Domain of its signed return paths; the MX record must lead to the report listener. '' for reports.domain (default).")
+  private Optional<String> returnPathDomain = Optional.empty();
+
+  @Option(
+      names = "--weight",
+      paramLabel = "N",
+      description =
+          "Its part of the sends if accounts compete, 1 (default) to 1000. Weight 3 gets three times the sends of weight 1.")
+  private Optional<Integer> weight = Optional.empty();
+
+  @Option(
+      names = "--priority",
+      paramLabel = "PRIORITY",
+      description = "Priority of its messages that name none: high, normal (default) or low.")
+  private Optional<Priority> priority = Optional.empty();
+
+  @Option(
+      names = "--keep-complaints",
+      negatable = true,
+      description =
+          "The account cannot delete its suppressions for complaints and unsubscriptions.")
+  private Optional<Boolean> keepComplaints = Optional.empty();
+
+  @Option(
       names = "--network",
       paramLabel = "NETWORK",
       split = ",",
@@ -107,6 +142,11 @@ final class AccountOptions {
     if (networks != null) {
       account.clearNetworks().addAllNetworks(withoutEmpty(networks));
     }
+    ownZone.ifPresent(account::setOwnZone);
+    returnPathDomain.ifPresent(account::setReturnPathDomain);
+    weight.ifPresent(account::setWeight);
+    priority.map(Priority::text).ifPresent(account::setPriority);
+    keepComplaints.ifPresent(account::setKeepComplaints);
     expiry.ifPresent(given -> account.setUntilMillis(given.untilMillis()));
     return account.build();
   }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "message",
     description = {
-      "Lists messages, and cancels, holds, releases, retries, moves or bounces their deliveries.",
+      "Lists messages, and cancels, holds, releases, retries, moves, prioritizes or bounces their deliveries.",
       "The commands accept the id of a message, or filters like --domain. With filters, they first"
           + " show what matches."
     },
@@ -134,6 +134,24 @@ public final class MessageCommand extends AdminCommand {
   }
 
   @Command(
+      name = "prioritize",
+      description = {
+        "Changes the priority of open deliveries. They keep their state and the time of their next attempt.",
+        EXIT_STATUS
+      })
+  int prioritize(
+      @Mixin Target target,
+      @Option(
+              names = "--to",
+              paramLabel = "PRIORITY",
+              required = true,
+              description = "New priority: high, normal or low.")
+          String priority)
+      throws AdminException, InterruptedException {
+    return apply(operation("prioritize").setPriority(priority), target, false);
+  }
+
+  @Command(
       name = "bounce",
       description = {
         "Returns mail to its senders, as if the receiver had refused it.",
@@ -196,6 +214,7 @@ public final class MessageCommand extends AdminCommand {
             .setZone(operation.getZone())
             .setText(operation.getText())
             .setNotify(operation.getNotify())
+            .setPriority(operation.getPriority())
             .setId(id)
             .setSeq(target.seq.orElse(0))
             .setAuthor(target.options.author())

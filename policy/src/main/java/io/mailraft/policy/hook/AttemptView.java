@@ -40,7 +40,9 @@ final class AttemptView implements DeliveryAttempt {
         new String(added, 0, added.length - 2, StandardCharsets.UTF_8)
             + before.claim().message().addedHeader();
     Claim changed = before.claim().with(before.claim().message().with(keys, header), source);
-    return decision instanceof Decision.Continue
+    // The attempt has its turn already, and a priority must not replace the decision of an earlier
+    // hook.
+    return decision instanceof Decision.Continue || decision instanceof Decision.Prioritize
         ? new State(changed, before.sources(), before.decision(), before.hook())
         : new State(changed, before.sources(), decision, hook);
   }

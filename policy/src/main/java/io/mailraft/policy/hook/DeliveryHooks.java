@@ -122,7 +122,7 @@ public final class DeliveryHooks implements OutcomeSink {
                           claim, sources.apply(claim.zone()), Decision.CONTINUE, "")));
       String by = "by hook " + state.hook();
       switch (state.decision()) {
-        case Decision.Continue _ -> engine.accept(List.of(state.claim()));
+        case Decision.Continue _, Decision.Prioritize _ -> engine.accept(List.of(state.claim()));
         case Decision.Refuse refusal -> {
           // Bounces contain the reply in a header field, so it must be one line of ASCII.
           String text =

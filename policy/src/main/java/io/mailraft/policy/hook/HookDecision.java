@@ -2,6 +2,7 @@ package io.mailraft.policy.hook;
 
 import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.Envelope;
+import io.mailraft.config.flow.Priority;
 import io.mailraft.config.node.LogConfig;
 import io.mailraft.mail.header.SendingZoneHeader;
 import io.mailraft.plugin.Decision;
@@ -25,6 +26,7 @@ import org.slf4j.LoggerFactory;
  * @param dkim keys for the DKIM signature
  * @param hold reason for which the mail is held until an operator releases it
  * @param discard reason for which the mail is not delivered
+ * @param priority priority in the queue
  * @param notes notes for the timeline
  */
 public record HookDecision(
@@ -34,6 +36,7 @@ public record HookDecision(
     Optional<DkimChoice> dkim,
     Optional<String> hold,
     Optional<String> discard,
+    Optional<Priority> priority,
     List<String> notes) {
   private static final Logger LOG = LoggerFactory.getLogger(HookDecision.class);
 
@@ -52,6 +55,7 @@ public record HookDecision(
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
+          Optional.empty(),
           Optional.empty());
 
   /** Creates a decision without notes. */
@@ -61,8 +65,9 @@ public record HookDecision(
       Optional<String> zone,
       Optional<DkimChoice> dkim,
       Optional<String> hold,
-      Optional<String> discard) {
-    this(sender, defer, zone, dkim, hold, discard, List.of());
+      Optional<String> discard,
+      Optional<Priority> priority) {
+    this(sender, defer, zone, dkim, hold, discard, priority, List.of());
   }
 
   /** Returns this decision with a further note, unless it has the maximum. */
@@ -74,6 +79,7 @@ public record HookDecision(
         dkim,
         hold,
         discard,
+        priority,
         joined(notes, List.of(StoredTexts.shortened(text, REASON_CHARS_MAX))));
   }
 
@@ -101,7 +107,7 @@ public record HookDecision(
 
   /** Returns this decision with other DKIM keys. */
   HookDecision withDkim(DkimChoice keys) {
-    return new HookDecision(sender, defer, zone, Optional.of(keys), hold, discard, notes);
+    return new HookDecision(sender, defer, zone, Optional.of(keys), hold, discard, priority, notes);
   }
 
   /** Returns this decision with a later one, which overrides parts of the same kind. */
@@ -113,6 +119,7 @@ public record HookDecision(
         later.dkim.or(() -> dkim),
         later.hold.or(() -> hold),
         later.discard.or(() -> discard),
+        later.priority.or(() -> priority),
         joined(notes, later.notes));
   }
 
@@ -135,15 +142,25 @@ public record HookDecision(
         throw HookException.refused(refusal.code(), refusal.enhancedCode(), refusal.text());
       }
       case Decision.Defer(Duration delay) ->
-          new HookDecision(sender, Optional.of(delay), zone, dkim, hold, discard, notes);
+          new HookDecision(sender, Optional.of(delay), zone, dkim, hold, discard, priority, notes);
       case Decision.ChangeZone(String name) ->
-          new HookDecision(sender, defer, Optional.of(name), dkim, hold, discard, notes);
+          new HookDecision(sender, defer, Optional.of(name), dkim, hold, discard, priority, notes);
       case Decision.Hold(String reason) ->
           new HookDecision(
-              sender, defer, zone, dkim, Optional.of(reason(hook, reason)), discard, notes);
+              sender,
+              defer,
+              zone,
+              dkim,
+              Optional.of(reason(hook, reason)),
+              discard,
+              priority,
+              notes);
       case Decision.Discard(String reason) ->
           new HookDecision(
-              sender, defer, zone, dkim, hold, Optional.of(reason(hook, reason)), notes);
+              sender, defer, zone, dkim, hold, Optional.of(reason(hook, reason)), priority, notes);
+      case Decision.Prioritize(String name) ->
+          new HookDecision(
+              sender, defer, zone, dkim, hold, discard, Optional.of(Priority.parse(name)), notes);
     };
   }
 

@@ -2,6 +2,7 @@ package io.mailraft.policy.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.log.DkimChoice;
+import io.mailraft.config.flow.Priority;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.json.Json;
 import java.io.IOException;
@@ -48,7 +49,8 @@ final class HookDecisionReader {
             text(json, "sendingZone").filter(zone -> !zone.isBlank()),
             Optional.empty(),
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            priority(json));
     // Any value except null, false and the empty string is an error, for example true.
     JsonNode error = json.path("error");
     boolean hasError = error.isTextual() ? !error.textValue().isEmpty() : !isAbsent(error);
@@ -63,6 +65,14 @@ final class HookDecisionReader {
       choice.addKeys(storage.store(key.domain(), key.selector(), key.pem()));
     }
     return decision.withDkim(choice.build());
+  }
+
+  private static Optional<Priority> priority(JsonNode json) throws IOException {
+    Optional<String> name = text(json, "queuePriority");
+    if (name.isPresent() && Priority.find(name.get()).isEmpty()) {
+      throw new IOException("queuePriority: expected high, normal or low");
+    }
+    return name.flatMap(Priority::find);
   }
 
   /** Returns a valid address in the form of a reverse path, or the empty string. */

@@ -141,6 +141,7 @@ public record ScriptTrial(
       case Decision.Refuse refusal ->
           "refuse " + refusal.code() + " " + refusal.enhancedCode() + " " + refusal.text();
       case Decision.Defer defer -> "defer " + defer.delay().toSeconds() + " s";
+      case Decision.Prioritize change -> "priority " + change.priority();
       case Decision.Hold hold -> "hold: " + hold.reason();
       case Decision.ChangeZone change -> "zone " + change.zone();
       case Decision.Discard discarded -> "discard: " + discarded.reason();

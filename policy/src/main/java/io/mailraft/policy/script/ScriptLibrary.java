@@ -414,6 +414,11 @@ final class ScriptLibrary {
         global,
         "zone",
         (_, _, _, values) -> decision(() -> Decision.zone(text(values, 0))));
+    define(
+        global,
+        global,
+        "priority",
+        (_, _, _, values) -> decision(() -> Decision.priority(text(values, 0))));
   }
 
   private static String text(Object[] values, int index) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Incident;
+import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
 import io.mailraft.delivery.MessageMetadata;
@@ -60,7 +61,9 @@ class DeliveryWorkTest {
         Claim.OtherSources.NONE,
         0,
         DsnParameters.NONE,
-        new Claim.Incidents(0, incidents, false));
+        new Claim.Incidents(0, incidents, false),
+        Flow.DEFAULT,
+        1);
   }
 
   /** Conversion on a virtual thread, like that of a transaction. */

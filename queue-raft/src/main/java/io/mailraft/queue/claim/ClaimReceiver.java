@@ -16,6 +16,7 @@ import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
+import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import java.util.ArrayList;
@@ -67,10 +68,10 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
   private final ReentrantLock subscriptionLock = new ReentrantLock();
 
   private final Map<String, Integer> wanted = new HashMap<>();
-  private final Map<Domain, DomainLimit> limits = new HashMap<>();
+  private final Map<LimitScope, DomainLimit> limits = new HashMap<>();
 
   /** Changed limits that were not sent to the leader yet. */
-  private final Map<Domain, DomainLimit> changes = new HashMap<>();
+  private final Map<LimitScope, DomainLimit> changes = new HashMap<>();
 
   private boolean wantedChanged;
   private boolean updateScheduled;
@@ -78,15 +79,6 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
   private Optional<PeerService.ClaimSubscription> subscription = Optional.empty();
   private long generation;
   private boolean closed;
-
-  private record Domain(String zone, String domain) implements Comparable<Domain> {
-    /** Keeps hash tables fast if a sender chooses names with the same hash. */
-    @Override
-    public int compareTo(Domain other) {
-      int order = domain.compareTo(other.domain);
-      return order != 0 ? order : zone.compareTo(other.zone);
-    }
-  }
 
   private record ClaimKey(ByteString message, int seq, long epoch) {
     static ClaimKey of(DeliveryRef ref, long epoch) {
@@ -136,7 +128,7 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
   /** Sets or removes the limit on the claims of a domain. */
   void setLimit(DomainLimit limit) {
     synchronized (this) {
-      Domain domain = new Domain(limit.getZone(), limit.getDomain());
+      LimitScope domain = LimitScope.of(limit);
       boolean changed =
           limit.getFree()
               ? limits.remove(domain) != null

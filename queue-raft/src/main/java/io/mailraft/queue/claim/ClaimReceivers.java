@@ -2,6 +2,7 @@ package io.mailraft.queue.claim;
 
 import io.mailraft.api.link.DomainLimit;
 import io.mailraft.api.log.Outcome;
+import io.mailraft.queue.shard.claim.LimitScope;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,21 +16,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class ClaimReceivers implements AutoCloseable {
   private final List<ClaimReceiver> receivers = new CopyOnWriteArrayList<>();
   private final Map<String, Integer> demands = new HashMap<>();
-  private final Map<Domain, Integer> limits = new HashMap<>();
+  private final Map<LimitScope, Integer> limits = new HashMap<>();
   private volatile Optional<NodeLease.Lease> lease = Optional.empty();
-
-  private record Domain(String zone, String name) implements Comparable<Domain> {
-    /** Keeps hash tables fast if a sender chooses names with the same hash. */
-    @Override
-    public int compareTo(Domain other) {
-      int order = name.compareTo(other.name);
-      return order != 0 ? order : zone.compareTo(other.zone);
-    }
-
-    DomainLimit.Builder limit() {
-      return DomainLimit.newBuilder().setZone(zone).setDomain(name);
-    }
-  }
 
   /** Adds the receiver of the next shard. */
   public void add(ClaimReceiver receiver) {
@@ -58,15 +46,13 @@ public final class ClaimReceivers implements AutoCloseable {
   }
 
   /** Limits the claims of a domain. */
-  public synchronized void limit(String zone, String domain, int claims) {
-    Domain limited = new Domain(zone, domain);
+  public synchronized void limit(LimitScope limited, int claims) {
     limits.put(limited, claims);
     divideLimit(limited, claims);
   }
 
   /** Removes the limit on the claims of a domain. */
-  public synchronized void unlimit(String zone, String domain) {
-    Domain free = new Domain(zone, domain);
+  public synchronized void unlimit(LimitScope free) {
     limits.remove(free);
     setLimit(free.limit().setFree(true).build());
   }
@@ -76,7 +62,7 @@ public final class ClaimReceivers implements AutoCloseable {
     receivers.forEach(receiver -> receiver.setDemand(zone, perShard));
   }
 
-  private void divideLimit(Domain domain, int claims) {
+  private void divideLimit(LimitScope domain, int claims) {
     setLimit(domain.limit().setClaims(Math.ceilDiv(claims, receivers.size())).build());
   }
 

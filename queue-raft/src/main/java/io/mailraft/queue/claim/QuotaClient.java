@@ -5,6 +5,7 @@ import io.mailraft.api.link.RequestQuota;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.grants.OverQuotaException;
+import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaRequestThread;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.QueueException;
@@ -26,6 +27,9 @@ import java.util.function.Supplier;
 public final class QuotaClient implements AutoCloseable {
   /** Maximum number of domains that one message can be charged to. */
   private static final int SENDER_DOMAINS_MAX = 20;
+
+  /** Long enough for an election. */
+  private static final Duration HIGH_PRIORITY_TIMEOUT = Duration.ofSeconds(3);
 
   private final LeaderClient control;
   private final Supplier<Optional<NodeLease.Lease>> held;
@@ -94,6 +98,25 @@ public final class QuotaClient implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new QueueException(Reason.STOPPING, "interrupted while waiting for a quota", e);
+    }
+  }
+
+  /** See {@link io.mailraft.queue.Queue#chargeHighPriority}. */
+  public Optional<String> takeHighPriority(String account, int recipients) {
+    try {
+      var _ =
+          thread.reservation(
+              QuotaCounter.ofHighPriority(quotas.get(), account),
+              recipients,
+              HIGH_PRIORITY_TIMEOUT);
+      return Optional.empty();
+    } catch (OverQuotaException _) {
+      return Optional.of("the account has used up its quota highPriority");
+    } catch (TimeoutException | ExecutionException _) {
+      return Optional.of("the quota highPriority of the account could not be checked in time");
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return Optional.of("the node is stopping");
     }
   }
 

@@ -2,6 +2,7 @@ package io.mailraft.queue.control;
 
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.EntryBackup;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
@@ -105,6 +106,9 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
                         : Optional.of(new Rate(row.getRatePerMinute(), Duration.ofMinutes(1))),
                     row.getReply(),
                     row.getSinceMillis(),
-                    row.getUntilMillis()));
+                    row.getUntilMillis(),
+                    Optional.of(row.getSender())
+                        .filter(text -> !text.isEmpty())
+                        .map(Sender::parse)));
   }
 }

@@ -105,20 +105,35 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   }
 
   private static void add(Set<QuotaCounter> counters, Scope scope, String key, Quota quota) {
-    for (Quota.Unit unit : Quota.Unit.values()) {
-      for (Period period : Period.values()) {
-        if (quota.limit(unit, period.length()).isPresent()) {
-          counters.add(new QuotaCounter(scope, key, unit, period));
-        }
+    add(counters, scope, key, quota, Quota.Unit.MESSAGES);
+    add(counters, scope, key, quota, Quota.Unit.RECIPIENTS);
+  }
+
+  private static void add(
+      Set<QuotaCounter> counters, Scope scope, String key, Quota quota, Quota.Unit unit) {
+    for (Period period : Period.values()) {
+      if (quota.limit(unit, period.length()).isPresent()) {
+        counters.add(new QuotaCounter(scope, key, unit, period));
       }
     }
+  }
+
+  /** Returns the counters to which mail of an account with the priority high is charged. */
+  public static Set<QuotaCounter> ofHighPriority(Quotas quotas, String account) {
+    Set<QuotaCounter> counters = new LinkedHashSet<>();
+    String name = Quotas.account(account);
+    add(counters, Scope.ACCOUNT, name, quotas.highPriorityOf(name), Quota.Unit.HIGH_PRIORITY);
+    return counters;
   }
 
   /** Returns the limit in the cluster document; empty if there is none. */
   public OptionalInt limit(Quotas quotas) {
     Optional<Quota> quota =
         switch (scope) {
-          case ACCOUNT -> quotas.ofAccount(key);
+          case ACCOUNT ->
+              unit == Quota.Unit.HIGH_PRIORITY
+                  ? Optional.of(quotas.highPriorityOf(key))
+                  : quotas.ofAccount(key);
           case DOMAIN ->
               key.startsWith("*.")
                   ? Optional.ofNullable(quotas.senderDomains().get(key))

@@ -62,8 +62,14 @@ public final class QuotaRequestThread implements AutoCloseable {
     if (current.isEmpty()) {
       return QuotaReservation.NONE;
     }
+    return reservation(QuotaCounter.of(current, account, senderDomains), recipients, timeout);
+  }
+
+  /** Charges a message to some counters, with the same exceptions. */
+  public QuotaReservation reservation(Set<QuotaCounter> counters, int recipients, Duration timeout)
+      throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {
     Map<QuotaCounter, Long> needs = new LinkedHashMap<>();
-    for (QuotaCounter counter : QuotaCounter.of(current, account, senderDomains)) {
+    for (QuotaCounter counter : counters) {
       needs.put(counter, counter.unit() == Quota.Unit.MESSAGES ? 1L : recipients);
     }
     if (needs.isEmpty()) {

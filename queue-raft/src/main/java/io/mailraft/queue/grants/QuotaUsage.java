@@ -30,7 +30,10 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
             ? DomainName.of(name.substring(SUBDOMAINS.length())).map(SUBDOMAINS::concat)
             : DomainName.of(name);
     return Stream.concat(
-            QuotaCounter.of(quotas, name, Set.of()).stream(),
+            Stream.concat(
+                QuotaCounter.of(quotas, name, Set.of()).stream(),
+                QuotaCounter.ofHighPriority(quotas, name).stream()
+                    .filter(counter -> table.row(counter.name()).isPresent())),
             QuotaCounter.of(quotas, "", domain.map(Set::of).orElse(Set.of())).stream())
         .flatMap(counter -> usage(table, quotas, counter, millis).stream())
         .toList();

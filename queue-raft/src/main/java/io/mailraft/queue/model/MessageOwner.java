@@ -1,21 +1,26 @@
 package io.mailraft.queue.model;
 
 import io.mailraft.api.log.Envelope;
+import io.mailraft.config.value.AccountIds;
 import java.util.Optional;
 
 /**
  * The owner of a message: the account that submitted it.
  *
- * <p>An envelope has one field for the user. It holds the name of an authenticated account, or the
- * name that a trusted client gave for its own user. A colon marks the second kind, because no
- * account has a colon in its name. A client can therefore not make somebody else the owner.
+ * <p>An envelope has one field for the user. It holds the {@linkplain AccountIds id} of an
+ * authenticated account, or the name that a trusted client gave for its own user. A leading colon
+ * marks the second kind, because no id begins with one. A client can therefore not make somebody
+ * else the owner.
  */
 public final class MessageOwner {
   private static final String UNVERIFIED = ":";
 
   private MessageOwner() {}
 
-  /** Returns the account that owns a message; empty if a client without an account sent it. */
+  /**
+   * Returns the id of the account that owns a message; empty if a client without an account sent
+   * it.
+   */
   public static Optional<String> of(Envelope envelope) {
     String user = envelope.getUser();
     return user.isEmpty() || user.startsWith(UNVERIFIED) ? Optional.empty() : Optional.of(user);
@@ -37,6 +42,8 @@ public final class MessageOwner {
 
   /** Returns the name in a value of the envelope's field. */
   public static String userName(String user) {
-    return user.startsWith(UNVERIFIED) ? user.substring(UNVERIFIED.length()) : user;
+    return user.startsWith(UNVERIFIED)
+        ? user.substring(UNVERIFIED.length())
+        : AccountIds.name(user);
   }
 }

@@ -25,6 +25,9 @@ public enum Operation {
   RETRY("retried"),
   /** Changes the zone. */
   MOVE("moved"),
+  /** Changes the priority, at once also for a claimed delivery. */
+  PRIORITIZE("prioritized"),
+
   /** Ends a delivery as bounced. */
   BOUNCE("bounced"),
   /** Ends a delivery as cancelled. */
@@ -76,7 +79,7 @@ public enum Operation {
       case RELEASE -> state == DeliveryState.HELD;
       // A deferred delivery without an attempt waits for the time that its sender has set.
       case RETRY -> state == DeliveryState.DELIVERY_DEFERRED && delivery.getAttempts() > 0;
-      case MOVE, BOUNCE, CANCEL ->
+      case MOVE, PRIORITIZE, BOUNCE, CANCEL ->
           state == DeliveryState.QUEUED
               || state == DeliveryState.DELIVERY_DEFERRED
               || state == DeliveryState.HELD;

@@ -2,8 +2,10 @@ package io.mailraft.queue.model;
 
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.OperationKind;
+import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.config.flow.Priority;
 import java.util.Optional;
 
 /**
@@ -14,9 +16,15 @@ import java.util.Optional;
  * @param zone for {@code MOVE}: the new zone; otherwise empty
  * @param text for {@code BOUNCE}: the reason that the senders get; otherwise empty
  * @param notifies for {@code CANCEL}: whether the senders are notified; otherwise false
+ * @param priority for {@code PRIORITIZE}: the new priority; otherwise empty
  */
 public record OperationRequest(
-    Operation operation, String reason, String zone, String text, boolean notifies) {
+    Operation operation,
+    String reason,
+    String zone,
+    String text,
+    boolean notifies,
+    Optional<Priority> priority) {
   /** Reply that the sender of bounced mail gets, before the text of the operator (RFC 3463). */
   private static final String REFUSED = "554 5.7.1 ";
 
@@ -39,9 +47,30 @@ public record OperationRequest(
               ? "text: the reason for the senders is required"
               : "text: only \"bounce\" has a text for the senders");
     }
+    if ((operation == Operation.PRIORITIZE) == priority.isEmpty()) {
+      throw new IllegalArgumentException(
+          priority.isEmpty()
+              ? "priority: the new priority is required"
+              : "priority: only \"prioritize\" has a priority");
+    }
     if (notifies && operation != Operation.CANCEL) {
       throw new IllegalArgumentException("notify: only possible for \"cancel\"");
     }
+  }
+
+  /** Creates the request for an operation other than {@code PRIORITIZE}. */
+  public OperationRequest(
+      Operation operation, String reason, String zone, String text, boolean notifies) {
+    this(operation, reason, zone, text, notifies, Optional.empty());
+  }
+
+  /**
+   * Returns the priority in a field of the admin API; empty if the field is.
+   *
+   * @throws IllegalArgumentException if the name is unknown
+   */
+  public static Optional<Priority> priority(String name) {
+    return Optional.of(name).filter(text -> !text.isEmpty()).map(Priority::parse);
   }
 
   /** Creates the request for an operation without parameters. */
@@ -70,6 +99,7 @@ public record OperationRequest(
     return switch (operation) {
       case HOLD -> delivery.getState() == DeliveryState.HELD;
       case MOVE -> delivery.getZone().equals(zone);
+      case PRIORITIZE -> Flows.priority(delivery.getPriority()) == priority.orElseThrow();
       case BOUNCE ->
           delivery.getState() == DeliveryState.END_BOUNCED
               && delivery.getReply().equals(REFUSED + text);
@@ -85,6 +115,7 @@ public record OperationRequest(
         .setReason(reason)
         .setNotify(notifies)
         .setText(text.isEmpty() ? "" : REFUSED + text)
-        .setZone(zone);
+        .setZone(zone)
+        .setPriority(priority.map(Flows::stored).orElse(QueuePriority.QUEUE_PRIORITY_UNSPECIFIED));
   }
 }

@@ -17,7 +17,7 @@ public record OwnerFilter(boolean all, Optional<String> owner) {
   /** Messages that clients without an account submitted. */
   public static final OwnerFilter WITHOUT_OWNER = new OwnerFilter(false, Optional.empty());
 
-  /** Returns a filter for the messages of one account. Names are compared exactly. */
+  /** Returns a filter for the messages of the account with an id. */
   public static OwnerFilter of(String account) {
     return new OwnerFilter(false, Optional.of(account));
   }

@@ -5,7 +5,9 @@ import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule.Action;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.AutomaticActionState;
 import java.time.Duration;
@@ -49,6 +51,7 @@ final class ActionTransitions {
             .setZone(count.getZone())
             .setSite(count.getSite())
             .setSource(count.getSource())
+            .setSender(count.getSender())
             .setReply(count.getReply())
             .setChangedMillis(nowMillis);
     long durationMillis = count.getRule().getDurationMillis();
@@ -101,6 +104,7 @@ final class ActionTransitions {
 
   /** Returns the event for the start or end of an action. */
   static AddClusterEvent event(StoredAction action, ClusterEventKind kind) {
+    Sender sender = Sender.parse(action.getSender());
     AddClusterEvent.Builder event =
         AddClusterEvent.newBuilder()
             .setKind(kind)
@@ -108,6 +112,8 @@ final class ActionTransitions {
             .setZone(action.getZone())
             .setSite(action.getSite())
             .setSource(action.getSource())
+            .setDomain(sender.domain())
+            .setAccount(AccountIds.name(sender.account()))
             .setCategory(action.getRule().getCategory());
     return kind == ClusterEventKind.ACTION_ENDED
         ? event.setText(action.getEndedBy()).build()

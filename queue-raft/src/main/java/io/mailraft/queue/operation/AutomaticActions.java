@@ -5,6 +5,7 @@ import io.mailraft.api.actions.RefusalReport;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.receiver.Outage;
@@ -24,6 +25,7 @@ import io.mailraft.queue.replica.KeyValueStore.Updated;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +56,12 @@ public final class AutomaticActions implements AutoCloseable {
 
   /** Maximum number of actions in force. */
   static final int ACTIONS_MAX = 5000;
+
+  /**
+   * Maximum number of them for the senders of one tenant, so that it cannot displace those of
+   * others.
+   */
+  private static final int TENANT_ACTIONS_MAX = 100;
 
   /** Size of the reports that wait for the thread from which further ones are dropped. */
   private static final int WAITING_BYTES_MAX = 1 << 20;
@@ -120,6 +128,8 @@ public final class AutomaticActions implements AutoCloseable {
    * @param site MX host, or {@code *.} and a domain
    * @param source local address
    * @param mailbox refused recipient; empty if the refusal concerns the connection
+   * @param named sender that the refusal names. Actions other than an alert then concern only this
+   *     sender
    */
   public void onRefusal(
       AutomationRule rule,
@@ -128,11 +138,17 @@ public final class AutomaticActions implements AutoCloseable {
       String source,
       String reply,
       Optional<String> mailbox,
+      Optional<Sender> named,
       Traffic traffic) {
-    if (rule.action() == Action.NOTHING) {
+    String sender = named.filter(_ -> rule.action() != Action.ALERT).map(Sender::text).orElse("");
+    boolean unknownSender = named.isPresent() && sender.isEmpty() && rule.action() != Action.ALERT;
+    if (rule.action() == Action.NOTHING || unknownSender) {
       return;
     }
-    boolean ofSource = rule.action() == Action.PAUSE_SOURCE;
+    // Another source would not help a sender, so its mail waits instead.
+    Action action =
+        rule.action() == Action.PAUSE_SOURCE && !sender.isEmpty() ? Action.SUSPEND : rule.action();
+    boolean ofSource = action == Action.PAUSE_SOURCE;
     // Repeated refusals of one recipient must not change the delivery of other mail.
     List<Long> mailboxes =
         mailbox.filter(_ -> rule.times() > 1 && rule.action() != Action.ALERT).stream()
@@ -140,8 +156,9 @@ public final class AutomaticActions implements AutoCloseable {
             .toList();
     reporter.add(
         RefusalCount.newBuilder()
-            .setRule(AutomaticActionState.stored(rule))
-            .setZone(ofSource || rule.action() == Action.SUSPEND ? "" : zone)
+            .setRule(AutomaticActionState.stored(rule).toBuilder().setAction(action.id()))
+            .setSender(sender)
+            .setZone(ofSource || action == Action.SUSPEND ? "" : zone)
             .setSite(site)
             .setSource(ofSource ? source : "")
             .setRefusals(1 - mailboxes.size())
@@ -237,7 +254,11 @@ public final class AutomaticActions implements AutoCloseable {
   private static String key(RefusalCount count) {
     String outage = count.getRule().getOutage();
     String kind = outage.isEmpty() ? count.getRule().getAction() : outage;
-    return String.join("/", count.getSite(), kind, count.getZone(), count.getSource());
+    String key = String.join("/", count.getSite(), kind, count.getZone(), count.getSource());
+    // A hash, because names of accounts and domains are too long for a key.
+    return count.getSender().isEmpty()
+        ? key
+        : key + "/" + Long.toHexString(hash(count.getSender()));
   }
 
   /** Starts the actions for outages that have lasted long enough, and ends needless ones. */
@@ -315,12 +336,19 @@ public final class AutomaticActions implements AutoCloseable {
     if (rule.isEmpty()) {
       return; // From a newer version.
     }
-    if (rule.get().action() == Action.SUSPEND) {
+    if (rule.get().action() == Action.SUSPEND && count.getSender().isEmpty()) {
       suspend(count, rule.get());
       return;
     }
     String key = key(count);
     Map<String, StoredAction> all = stateMachine.current().actions().all();
+    if (!all.containsKey(key) && hasMostActions(count.getSender(), all.values())) {
+      LOG.warn(
+          "automatic action not started: its sender has {} already key={}",
+          TENANT_ACTIONS_MAX,
+          key);
+      return;
+    }
     if (!all.containsKey(key) && all.size() >= ACTIONS_MAX) {
       Optional<String> displaced = ActionDisplacement.of(all, count.getSite());
       if (displaced.isEmpty()) {
@@ -335,6 +363,15 @@ public final class AutomaticActions implements AutoCloseable {
         change(key, current -> Optional.of(ActionTransitions.started(current, count, now)));
     changed.after().ifPresent(after -> onStarted(key, changed.before(), after));
     report(key);
+  }
+
+  private static boolean hasMostActions(String sender, Collection<StoredAction> all) {
+    String tenant = Sender.parse(sender).tenant();
+    return !sender.isEmpty()
+        && all.stream()
+                .filter(action -> Sender.parse(action.getSender()).tenant().equals(tenant))
+                .count()
+            >= TENANT_ACTIONS_MAX;
   }
 
   private static void onStarted(String key, Optional<StoredAction> before, StoredAction after) {

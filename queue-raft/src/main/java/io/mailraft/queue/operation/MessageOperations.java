@@ -362,7 +362,7 @@ public final class MessageOperations {
     boolean done =
         switch (request.operation()) {
           case RELEASE, RETRY -> recorded && !held;
-          case MOVE -> (recorded || open) && request.isFulfilledBy(delivery);
+          case MOVE, PRIORITIZE -> (recorded || open) && request.isFulfilledBy(delivery);
           case HOLD, BOUNCE, CANCEL -> request.isFulfilledBy(delivery);
         };
     if (done || !open) {
@@ -376,7 +376,7 @@ public final class MessageOperations {
           pending
               .map(kind -> kind == request.operation().kind() ? Result.PENDING : Result.SUPERSEDED)
               .orElse(Result.OTHER);
-      case RELEASE -> Result.OTHER;
+      case RELEASE, PRIORITIZE -> Result.OTHER;
       case RETRY ->
           held
               ? Result.HELD

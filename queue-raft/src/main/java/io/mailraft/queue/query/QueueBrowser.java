@@ -286,7 +286,7 @@ public final class QueueBrowser {
     DeliveryCounts sum = DeliveryCounts.ZERO;
     for (Shard shard : replicas.shards()) {
       for (String zone : shard.zones().keySet()) {
-        sum = sum.plus(shard.lane(new Lane(zone, domain)));
+        sum = sum.plus(shard.domain(zone, domain));
       }
     }
     return sum;
@@ -337,7 +337,7 @@ public final class QueueBrowser {
     int[] lanes = {0};
     Predicate<Lane> inZone = lane -> zone.isEmpty() || lane.zone().equals(zone);
     for (Shard shard : replicas.shards()) {
-      shard.forEachLane(
+      shard.forEachDomain(
           (lane, counts) -> {
             long deliveries = size.applyAsLong(counts);
             if (deliveries > 0 && inZone.test(lane)) {
@@ -354,7 +354,7 @@ public final class QueueBrowser {
     Map<String, DeliveryCounts> domains = new HashMap<>();
     largest.forEach(candidate -> domains.put(candidate.domain(), DeliveryCounts.ZERO));
     for (Shard shard : replicas.shards()) {
-      shard.forEachLane(
+      shard.forEachDomain(
           (lane, counts) -> {
             if (inZone.test(lane)) {
               domains.computeIfPresent(lane.domain(), (_, sum) -> sum.plus(counts));

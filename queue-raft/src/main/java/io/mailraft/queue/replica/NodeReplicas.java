@@ -73,6 +73,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -95,6 +96,7 @@ public final class NodeReplicas implements AutoCloseable {
 
   private final ControlStateMachine control;
   private final ShardFactory factory;
+  private volatile ToIntFunction<String> weights = account -> 1;
   private final List<Shard> shards = new CopyOnWriteArrayList<>();
   private final List<RaftGroupHandle> groups = new CopyOnWriteArrayList<>();
   private final List<RaftGroupHandle> shardGroups = new CopyOnWriteArrayList<>();
@@ -197,6 +199,7 @@ public final class NodeReplicas implements AutoCloseable {
             node ->
                 reports.unreachedZones(
                     node, document.get().orElse(ClusterDocumentSettings.NONE).zones().keySet()),
+            this::weight,
             parentTasks);
     members = members(settings);
     diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);
@@ -931,5 +934,15 @@ public final class NodeReplicas implements AutoCloseable {
     host.close();
     checksums.forEach(ReplicaChecksums::close);
     timer.shutdownNow();
+  }
+
+  /** Sets the source of the weights of accounts. Until then, all have the weight 1. */
+  public void useWeights(ToIntFunction<String> given) {
+    weights = given;
+  }
+
+  /** Returns the weight of the account with an id. */
+  public int weight(String accountId) {
+    return weights.applyAsInt(accountId);
   }
 }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -27,6 +28,7 @@ import java.util.stream.IntStream;
  * @param traffic counts the results of deliveries
  * @param number returns the number of shards, which share the space for timelines and lanes
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach
+ * @param weights returns the weight of the account with an id
  * @param tasks runs the tasks of the leaders
  */
 public record ShardFactory(
@@ -38,6 +40,7 @@ public record ShardFactory(
     TrafficHistory traffic,
     IntSupplier number,
     Function<String, Set<String>> unreachedZones,
+    ToIntFunction<String> weights,
     PeriodicTasks tasks) {
   private static final String GROUP = "shard-";
 
@@ -53,6 +56,7 @@ public record ShardFactory(
         new TrafficHistory(),
         () -> 1,
         node -> Set.of(),
+        account -> 1,
         new PeriodicTasks());
   }
 
@@ -73,7 +77,8 @@ public record ShardFactory(
             () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
             () -> unread.apply(shard),
             () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt(),
-            unreachedZones),
+            unreachedZones,
+            weights),
         clock,
         control,
         traffic,

@@ -5,6 +5,7 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.SitePattern;
@@ -256,7 +257,8 @@ public final class DeliverySelection {
     return includes(messages, id)
         && accepted >= fromMillis
         && accepted <= toMillis
-        && includes(accounts, MessageOwner.of(message.getEnvelope()).orElse(""))
+        && includes(
+            accounts, MessageOwner.of(message.getEnvelope()).map(AccountIds::name).orElse(""))
         && (senders.isEmpty()
             || matchesMailbox(
                 senders,
@@ -305,6 +307,6 @@ public final class DeliverySelection {
 
   /** Returns the name of the account that sent a message; empty if none did. */
   public static Optional<String> account(StoredMessage message) {
-    return MessageOwner.of(message.getEnvelope());
+    return MessageOwner.of(message.getEnvelope()).map(AccountIds::name);
   }
 }

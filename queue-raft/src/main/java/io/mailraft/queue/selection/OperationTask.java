@@ -195,7 +195,8 @@ final class OperationTask {
         operation.reason(request.getAuthor() + ": " + request.getReason()),
         request.getZone(),
         request.getText(),
-        request.getNotify());
+        request.getNotify(),
+        OperationRequest.priority(request.getPriority()));
   }
 
   /** Returns a test for the deliveries that a request changes, if they match the selection. */
@@ -422,7 +423,9 @@ final class OperationTask {
         case ApplyResult.Accepted(long index, long done) -> {
           long applied = done;
           long waiting = 0;
-          if (done < record.getDeliveriesCount() && !parameters.operation().queues()) {
+          if (done < record.getDeliveriesCount()
+              && !parameters.operation().queues()
+              && parameters.operation() != Operation.PRIORITIZE) {
             awaitApplied(shards.get(entry.getKey()), index);
             Reached reached = watchClaims(record, parameters);
             waiting = reached.claimed();

@@ -5,6 +5,8 @@ import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.config.flow.FairQueue;
+import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimOutbox;
@@ -12,6 +14,7 @@ import io.mailraft.queue.shard.claim.ClaimOwner;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.claim.LaneRotation;
+import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.NodeClaims;
 import io.mailraft.queue.shard.claim.ReassignmentStatus;
 import io.mailraft.queue.shard.claim.Reassignments;
@@ -19,7 +22,6 @@ import io.mailraft.queue.shard.claim.ShardEvents;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.store.ReadView;
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -34,14 +36,16 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * Scheduler that assigns queued deliveries to nodes.
  *
- * <p>The lanes of a zone take turns, so a domain with a million queued deliveries does not starve a
- * domain with ten. Within a lane, the oldest delivery goes first. For each zone, a node requests a
- * number of claims; this number includes the claims that it holds. The scheduler only proposes
- * claims. Apply verifies each of them against the state (I4), and events report the result.
+ * <p>Priorities and tenants take turns as {@link LaneRotation} describes (I15), and so do the lanes
+ * of a tenant. A lane with a million queued deliveries therefore does not starve one with ten.
+ * Within a lane, the oldest delivery goes first. For each zone, a node requests a number of claims;
+ * this number includes the claims that it holds. The scheduler only proposes claims. Apply verifies
+ * each of them against the state (I4), and events report the result.
  *
  * <p>A node gets no claims of a zone in which it is sick, if another node serves it (I14). A retry
  * goes to another node than the last attempt if one has room.
@@ -62,12 +66,7 @@ final class ClaimScheduler implements ShardEvents {
   /** Maximum number of deliveries in one plan. */
   static final int PLAN_MAX = 1024;
 
-  /** Maximum number of deliveries that are read at once to skip those of suspended accounts. */
-  private static final int SKIPPED_MAX = 1024;
-
-  private static final int ALL_SUSPENDED = -1;
-
-  /** Maximum number of lanes in a row without a claim: no node has room, or all is suspended. */
+  /** Maximum number of lanes in a row for which no node has room. */
   private static final int MISSES_MAX = 16;
 
   /** Maximum number of queued retries whose last node is known. */
@@ -87,9 +86,6 @@ final class ClaimScheduler implements ShardEvents {
   /** Node of the last attempt of queued retries, the oldest entry first. */
   private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
 
-  /** Number of deliveries to read next while an account is suspended. */
-  private int skipRows = 1;
-
   /** Creates a scheduler for a cluster without suspensions. */
   ClaimScheduler(ReadView view, int self, Function<String, OptionalInt> owners, Runnable wake) {
     this(view, self, owners, () -> SuspendedTargets.NONE, wake);
@@ -108,11 +104,12 @@ final class ClaimScheduler implements ShardEvents {
       Function<String, OptionalInt> owners,
       Supplier<SuspendedTargets> suspended,
       Runnable wake) {
-    this(view, self, owners, suspended, () -> LaneCursors.BYTES_MAX, wake);
+    this(view, self, owners, suspended, () -> LaneCursors.BYTES_MAX, _ -> 1, wake);
   }
 
   /**
    * @param cursorBytesMax returns the memory for the cursors of lanes
+   * @param weights returns the weight of the tenant of a flow; must not block
    */
   ClaimScheduler(
       ReadView view,
@@ -120,48 +117,28 @@ final class ClaimScheduler implements ShardEvents {
       Function<String, OptionalInt> owners,
       Supplier<SuspendedTargets> suspended,
       LongSupplier cursorBytesMax,
+      ToIntFunction<Flow> weights,
       Runnable wake) {
-    this.suspensions = new SuspensionFilter(view, suspended);
+    this.suspensions = new SuspensionFilter(suspended);
     this.cursors = new LaneCursors(view, LaneCursors.REQUEUED_MAX, cursorBytesMax);
     this.owners = owners;
     this.nodes = new NodeClaimsTable(self);
-    this.rotation = new LaneRotation(nodes::isLimited);
+    this.rotation = new LaneRotation(nodes::limitOf, weights);
     this.reassignments = new Reassignments(nodes, System::nanoTime);
     this.wake = wake;
   }
 
-  /**
-   * Makes the deliveries of resumed domains and accounts available. Called periodically.
-   *
-   * @param lanes lanes with queued deliveries
-   */
-  void followSuspensions(Supplier<Collection<Lane>> lanes) {
-    switch (suspensions.follow()) {
-      case NONE -> {
-        return;
+  /** Makes the deliveries of resumed domains and accounts available. Called periodically. */
+  void followSuspensions() {
+    if (suspensions.hasChanged()) {
+      lock.lock();
+      try {
+        rotation.resumeAll();
+      } finally {
+        lock.unlock();
       }
-      case DOMAINS -> {
-        lock.lock();
-        try {
-          rotation.unparkAll();
-        } finally {
-          lock.unlock();
-        }
-      }
-      case ACCOUNTS -> {
-        // The cursors have passed the deliveries of the account.
-        Collection<Lane> queued = lanes.get();
-        lock.lock();
-        try {
-          cursors.clear();
-          rotation.unparkAll();
-          queued.forEach(rotation::enter);
-        } finally {
-          lock.unlock();
-        }
-      }
+      wake.run();
     }
-    wake.run();
   }
 
   /** Sets for each node the zones whose receivers it does not reach. Called periodically. */
@@ -254,9 +231,8 @@ final class ClaimScheduler implements ShardEvents {
         }
         nodeClaims.updateLimits(limits);
         for (DomainLimit limit : limits) {
-          Lane lane = new Lane(limit.getZone(), limit.getDomain());
-          reassignments.moveToFront(node, lane);
-          rotation.unpark(lane);
+          reassignments.moveToFront(node, LimitScope.of(limit));
+          rotation.unpark(LimitScope.of(limit));
         }
       }
     } finally {
@@ -368,88 +344,89 @@ final class ClaimScheduler implements ShardEvents {
     return planned[0];
   }
 
-  /** Plans the lanes that all nodes have limited. A lane is parked if no node has room for it. */
+  /** Plans the lanes that all nodes have limited. A group is parked if no node has room for it. */
   private int planLimited(
       LaneRotation.Zone zone, int limit, Map<Integer, ClaimDeliveries.Builder> plans) {
     int planned = 0;
-    int misses = 0;
-    while (planned < limit && misses < MISSES_MAX && !zone.limited.isEmpty()) {
-      Lane lane = zone.limited.element();
-      Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
-      if (suspensions.isSuspended(lane)) {
-        rotation.park(zone.limited.remove());
-      } else if (!nodes.isLimited(lane)) {
-        zone.open.add(zone.limited.remove());
-      } else if (candidate.isEmpty()) {
-        rotation.park(zone.limited.remove());
-      } else {
-        int picked = selectFrom(zone.limited, candidate.get(), limit - planned, plans);
-        planned += Math.max(0, picked);
-        misses = picked == ALL_SUSPENDED ? misses + 1 : 0;
+    while (planned < limit && !zone.limited.isEmpty()) {
+      LaneRotation.Group group = zone.limited.getFirst();
+      Lane lane = group.lanes().first();
+      if (leaves(group, lane)) {
+        continue;
       }
-    }
-    return planned;
-  }
-
-  private int planOpen(
-      LaneRotation.Zone zone, int limit, Map<Integer, ClaimDeliveries.Builder> plans) {
-    int planned = 0;
-    int misses = 0;
-    while (planned < limit && misses < MISSES_MAX && misses < zone.open.size()) {
-      Lane lane = zone.open.element();
       Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
-      if (suspensions.isSuspended(lane)) {
-        rotation.park(zone.open.remove());
-      } else if (candidate.isPresent()) {
-        int picked = selectFrom(zone.open, candidate.get(), limit - planned, plans);
-        planned += Math.max(0, picked);
-        misses = picked == ALL_SUSPENDED ? misses + 1 : 0;
-      } else if (nodes.isLimited(lane)) {
-        rotation.park(zone.open.remove());
-      } else if (nodes.noLimits()) {
-        // No node has room for the zone, so none of its lanes can continue.
-        break;
+      if (candidate.isEmpty()) {
+        rotation.park(group);
       } else {
-        misses++;
-        zone.open.add(zone.open.remove());
+        zone.limited.addLast(group);
+        planned += selectFrom(group, lane, candidate.get(), limit - planned, plans);
       }
     }
     return planned;
   }
 
   /**
-   * Selects deliveries of the first lane and moves the lane to the end of the rotation.
-   *
-   * @return number of selected deliveries; {@link #ALL_SUSPENDED} if only suspended ones were found
+   * Takes a lane out of its group if it is suspended, or its limits have changed. Returns whether
+   * it has left.
    */
+  private boolean leaves(LaneRotation.Group group, Lane lane) {
+    if (suspensions.isSuspended(lane)) {
+      rotation.suspend(lane);
+      return true;
+    }
+    return rotation.regroup(group, lane);
+  }
+
+  /**
+   * Plans the other lanes. If only some nodes have limited a lane, it can lack room while others
+   * have some. Its tenant then keeps the turn.
+   */
+  private int planOpen(
+      LaneRotation.Zone zone, int limit, Map<Integer, ClaimDeliveries.Builder> plans) {
+    FairQueue<Lane> lanes = zone.open.lanes();
+    int planned = 0;
+    int misses = 0;
+    while (planned < limit && misses < Math.min(MISSES_MAX, lanes.size())) {
+      Lane lane = lanes.heads(misses % lanes.lines() + 1).getLast();
+      if (leaves(zone.open, lane)) {
+        continue;
+      }
+      Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
+      if (candidate.isPresent()) {
+        planned += selectFrom(zone.open, lane, candidate.get(), limit - planned, plans);
+        misses = 0;
+      } else if (nodes.noLimits()) {
+        // No node has room for the zone, so none of its lanes can continue.
+        break;
+      } else {
+        misses++;
+        lanes.moveLast(lane);
+      }
+    }
+    return planned;
+  }
+
+  /** Selects deliveries of a lane, and ends its turn. Returns their number. */
   private int selectFrom(
-      ArrayDeque<Lane> lanes,
+      LaneRotation.Group group,
+      Lane lane,
       Map.Entry<Integer, NodeClaims> to,
       int limit,
       Map<Integer, ClaimDeliveries.Builder> plans) {
-    // The lane is removed from the rotation only after the read. Otherwise a failed read would
-    // remove the lane for good.
-    Lane lane = lanes.element();
     NodeClaims nodeClaims = to.getValue();
-    boolean filtered = suspensions.hasAccounts();
-    int rows = Math.min(Math.min(QUANTUM, nodeClaims.room(lane)), limit);
-    LaneCursors.Reading reading = cursors.begin(lane, filtered ? Math.max(rows, skipRows) : rows);
-    Set<DeliveryId> suspended = read(reading, filtered);
-    // A suspended account can have a million deliveries in a row.
-    skipRows = suspended.isEmpty() ? 1 : Math.min(SKIPPED_MAX, 2 * reading.found().size());
-    List<DeliveryId> read =
-        cursors.end(
-            reading,
-            delivery -> !isProposedOrReassigned(delivery) && !suspended.contains(delivery));
+    int rows =
+        Math.min(
+            Math.min(QUANTUM, nodeClaims.room(lane)),
+            Math.min(limit, group.lanes().allowance(lane.flow().priority())));
+    LaneCursors.Reading reading = cursors.begin(lane, rows);
+    read(reading);
+    List<DeliveryId> read = cursors.end(reading, delivery -> !isProposedOrReassigned(delivery));
     // The room of the node may have shrunk during the read.
     int room = nodes.mayClaim(to.getKey()) ? Math.max(0, nodeClaims.room(lane)) : 0;
-    room = Math.min(Math.min(room, QUANTUM), limit);
     List<DeliveryId> picked = read.subList(0, Math.min(room, read.size()));
     read.subList(picked.size(), read.size()).forEach(delivery -> cursors.requeue(lane, delivery));
-    lanes.remove();
-    if (reading.more() || picked.size() < read.size()) {
-      lanes.add(lane);
-    } else {
+    rotation.onTurn(group, lane, picked.size());
+    if (!reading.more() && picked.size() == read.size()) {
       rotation.leave(lane);
     }
     for (DeliveryId delivery : picked) {
@@ -459,7 +436,7 @@ final class ClaimScheduler implements ShardEvents {
               : to;
       propose(plans, node.getKey(), node.getValue(), lane, delivery);
     }
-    return picked.isEmpty() && !suspended.isEmpty() ? ALL_SUSPENDED : picked.size();
+    return picked.size();
   }
 
   /** Returns whether a node was the last one that has tried a delivery. */
@@ -473,18 +450,13 @@ final class ClaimScheduler implements ShardEvents {
   /**
    * Reads the database without the lock, because the apply thread and submissions need it. Other
    * threads can add lanes to the rotation meanwhile, but only the planning thread removes them.
-   *
-   * @param filtered whether to look for deliveries of suspended accounts
-   * @return the deliveries of suspended accounts among those that were read
    */
-  private Set<DeliveryId> read(LaneCursors.Reading reading, boolean filtered) {
+  private void read(LaneCursors.Reading reading) {
     boolean done = false;
     lock.unlock();
     try {
       reading.read();
-      Set<DeliveryId> suspended = filtered ? suspensions.suspendedOf(reading.found()) : Set.of();
       done = true;
-      return suspended;
     } finally {
       lock.lock();
       if (!done) {
@@ -527,15 +499,14 @@ final class ClaimScheduler implements ShardEvents {
 
   private boolean planForRecipient(
       StoreMessage message, Recipient recipient, Map<Integer, ClaimDeliveries.Builder> plans) {
-    Lane lane = new Lane(recipient.getZone(), recipient.getDomain());
+    Lane lane = Lane.of(message.getEnvelope(), recipient);
     DeliveryId delivery = new DeliveryId(MessageId.of(message.getId()), recipient.getSeq());
     if (!recipient.getHeld().isEmpty()
         || !recipient.getDiscarded().isEmpty()
         || recipient.getSendAtMillis() > 0
         || rotation.waits(lane)
         || proposed.containsKey(delivery)
-        || suspensions.isSuspended(lane)
-        || suspensions.isSuspended(message.getEnvelope())) {
+        || suspensions.isSuspended(lane)) {
       return false;
     }
     Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
@@ -684,8 +655,9 @@ final class ClaimScheduler implements ShardEvents {
     try {
       nodes.of(owner.node()).addClaims(owner.lane(), -1);
       reassignments.unclaimed(delivery, owner.node());
-      reassignments.moveToFront(owner.node(), owner.lane());
-      rotation.unpark(owner.lane());
+      LimitScope scope = LimitScope.ofSender(owner.lane());
+      reassignments.moveToFront(owner.node(), scope);
+      rotation.unpark(scope);
     } finally {
       lock.unlock();
     }

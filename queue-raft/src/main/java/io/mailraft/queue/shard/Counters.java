@@ -5,6 +5,7 @@ import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.shard.row.Pace;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
@@ -38,9 +39,23 @@ final class Counters {
 
   private final AtomicLong bytes = new AtomicLong();
 
+  /** Heap of the active lanes by the id of their account. */
+  private final Map<String, Long> accountBytes = new ConcurrentHashMap<>();
+
+  /** Pace of the lanes with queued deliveries, as in their rows. */
+  private final Map<Lane, Pace> paces = new HashMap<>();
+
+  /** Attempts that the current entry ends. */
+  private final Map<Lane, Integer> attempts = new HashMap<>();
+
+  private long stampMillis;
+
   void load(ReadView view) {
     lanes.clear();
     bytes.set(0);
+    accountBytes.clear();
+    paces.clear();
+    attempts.clear();
     zones.clear();
     changed.clear();
     view.scan(
@@ -56,6 +71,9 @@ final class Counters {
             Lane lane = ShardKeys.lane(key);
             remember(lane, counts);
             zones.merge(lane.zone(), counts, DeliveryCounts::plus);
+            if (counts.queued() > 0) {
+              paces.put(lane, new Pace(row.getPaceMillis(), row.getAttempts()));
+            }
           } catch (InvalidProtocolBufferException e) {
             throw new ApplyException("cannot parse counter row of " + ShardKeys.lane(key), e);
           }
@@ -74,13 +92,47 @@ final class Counters {
     changed.merge(lane, one, DeliveryCounts::plus);
   }
 
+  /** Starts an entry. */
+  void begin(long entryMillis) {
+    stampMillis = entryMillis;
+  }
+
+  /** Counts an attempt for the {@link Pace} of a lane. Its claim ends in the same entry. */
+  void onAttempt(Lane lane) {
+    if (paces.containsKey(lane)) {
+      attempts.merge(lane, 1, Integer::sum);
+    }
+  }
+
+  private Pace pace(Lane lane, DeliveryCounts counts) {
+    if (counts.queued() == 0) {
+      paces.remove(lane);
+      return new Pace(0, 0);
+    }
+    Pace pace =
+        paces
+            .getOrDefault(lane, new Pace(stampMillis, 0))
+            .plus(attempts.getOrDefault(lane, 0), stampMillis);
+    paces.put(lane, pace);
+    return pace;
+  }
+
+  private void addBytes(Lane lane, long change) {
+    bytes.addAndGet(change);
+    String account = lane.flow().sender().account();
+    if (!account.isEmpty()) {
+      accountBytes.merge(
+          account, change, (before, more) -> before + more == 0 ? null : before + more);
+    }
+  }
+
   private void remember(Lane lane, DeliveryCounts counts) {
     if (counts.queued() > 0 || counts.claimed() > 0) {
       if (lanes.put(lane, counts) == null) {
-        bytes.addAndGet(LaneMemory.bytes(lane));
+        addBytes(lane, LaneMemory.bytes(lane));
       }
     } else if (lanes.remove(lane) != null) {
-      bytes.addAndGet(-LaneMemory.bytes(lane));
+      addBytes(lane, -LaneMemory.bytes(lane));
     }
   }
 
@@ -97,6 +149,7 @@ final class Counters {
         throw new ApplyException("a counter of " + lane + " would be negative: " + counts);
       }
       remember(lane, counts);
+      Pace pace = pace(lane, counts);
       if (counts.equals(DeliveryCounts.ZERO)) {
         batch.delete(ShardKeys.COUNTER, ShardKeys.lane(lane));
       } else {
@@ -108,11 +161,14 @@ final class Counters {
                 .setClaimed(counts.claimed())
                 .setDeferred(counts.deferred())
                 .setHeld(counts.held())
+                .setPaceMillis(pace.sinceMillis())
+                .setAttempts(pace.attempts())
                 .build()
                 .toByteArray());
       }
     }
     changed.clear();
+    attempts.clear();
   }
 
   /**
@@ -147,6 +203,11 @@ final class Counters {
   /** Returns the estimated heap that the active lanes use. */
   long bytes() {
     return bytes.get();
+  }
+
+  /** Returns the estimated heap that the active lanes of an account use. */
+  long bytes(String account) {
+    return accountBytes.getOrDefault(account, 0L);
   }
 
   /** Returns a live view of the active lanes. */

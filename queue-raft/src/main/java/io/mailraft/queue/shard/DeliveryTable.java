@@ -7,6 +7,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
+import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
@@ -15,6 +16,9 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.config.flow.Flow;
+import io.mailraft.config.flow.Priority;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.Counters.State;
@@ -138,7 +142,7 @@ final class DeliveryTable {
                 new ClaimOwner(
                     row.getNode(),
                     row.getEpoch(),
-                    new Lane(row.getZone(), row.getDomain()),
+                    new Lane(row.getZone(), row.getDomain(), Flow.parse(row.getFlow())),
                     row.getIndex()));
           } catch (InvalidProtocolBufferException e) {
             throw new ApplyException(
@@ -210,8 +214,8 @@ final class DeliveryTable {
     batch.put(
         ShardKeys.DUE,
         ShardKeys.due(row.getNextMillis(), delivery),
-        ShardKeys.dueValue(lane(row), row.getSinceMillis()));
-    counters.add(lane(row), State.DEFERRED, 1);
+        ShardKeys.dueValue(Lane.of(row), row.getSinceMillis()));
+    counters.add(Lane.of(row), State.DEFERRED, 1);
   }
 
   /** Claims a queued delivery. Returns false if the delivery is not queued in that lane. */
@@ -230,6 +234,7 @@ final class DeliveryTable {
             .setEpoch(owner.epoch())
             .setZone(owner.lane().zone())
             .setDomain(owner.lane().domain())
+            .setFlow(owner.lane().flow().text())
             .setIndex(owner.index())
             .setStampMillis(stampMillis)
             .setSinceMillis(ShardKeys.readySince(since.get()))
@@ -437,7 +442,7 @@ final class DeliveryTable {
             .build();
     if (before.getState() == DeliveryState.HELD) {
       batch.put(ShardKeys.DELIVERY, ShardKeys.delivery(delivery), after.toByteArray());
-      counters.add(lane(after), State.HELD, 1);
+      counters.add(Lane.of(after), State.HELD, 1);
     } else if (scheduled) {
       createDeferred(delivery, after, batch);
     } else {
@@ -445,6 +450,45 @@ final class DeliveryTable {
       requeue(delivery, after, batch);
     }
     return true;
+  }
+
+  /**
+   * Changes the priority of an open delivery. A claimed one has it when it is queued again. Returns
+   * false if the delivery has ended, or has the priority already.
+   */
+  boolean prioritize(DeliveryId delivery, DeliveryOperation operation, Batch batch) {
+    Priority priority = Flows.priority(operation.getPriority());
+    Optional<StoredDelivery> row =
+        find(delivery, batch)
+            .filter(
+                found ->
+                    isOpen(found.getState()) && Flows.priority(found.getPriority()) != priority);
+    if (row.isEmpty()) {
+      return false;
+    }
+    StoredDelivery changed = row.get().toBuilder().setPriority(stored(priority)).build();
+    StoredEvent.Builder event = StoredEvent.newBuilder().setReply(operation.getReason());
+    StoredDelivery after =
+        changed.toBuilder()
+            .setEvents(addEvent(delivery, changed, EventKind.EVENT_PRIORITIZED, event, batch))
+            .build();
+    batch.put(ShardKeys.DELIVERY, ShardKeys.delivery(delivery), after.toByteArray());
+    if (!claims.containsKey(delivery)) {
+      removeWaiting(delivery, row.get(), batch);
+      switch (after.getState()) {
+        case QUEUED -> queue(delivery, after, batch);
+        case DELIVERY_DEFERRED -> putDue(delivery, after, batch);
+        default -> counters.add(Lane.of(after), State.HELD, 1);
+      }
+    }
+    return true;
+  }
+
+  /** Returns a priority for rows and events, in which the usual one takes no space. */
+  static QueuePriority stored(Priority priority) {
+    return priority == Priority.NORMAL
+        ? QueuePriority.QUEUE_PRIORITY_UNSPECIFIED
+        : Flows.stored(priority);
   }
 
   /** Queues a deferred delivery that was attempted. Returns false in any other state. */
@@ -518,7 +562,7 @@ final class DeliveryTable {
             .setEvents(addEvent(delivery, row.get(), EventKind.EVENT_HELD, event, batch))
             .build();
     batch.put(ShardKeys.DELIVERY, ShardKeys.delivery(delivery), after.toByteArray());
-    counters.add(lane(after), State.HELD, 1);
+    counters.add(Lane.of(after), State.HELD, 1);
     trackAge(delivery, after, -1);
     return true;
   }
@@ -665,11 +709,16 @@ final class DeliveryTable {
     }
     var _ = unmarkPoison(delivery, before, batch);
     int number = before.getAttempts() + attempts;
-    event.setKind(TimelineTable.kind(end)).setZone(before.getZone()).setNumber(attempts * number);
+    event
+        .setKind(TimelineTable.kind(end))
+        .setPriority(before.getPriority())
+        .setZone(before.getZone())
+        .setNumber(attempts * number);
     byte[] key = ShardKeys.delivery(delivery);
     StoredDelivery after =
         before.toBuilder()
             .setState(end)
+            .clearSender()
             .setAttempts(number)
             .setLastMillis(at.stampMillis())
             .clearNextMillis()
@@ -765,7 +814,7 @@ final class DeliveryTable {
       EventKind kind,
       StoredEvent.Builder event,
       Batch batch) {
-    event.setKind(kind).setZone(row.getZone());
+    event.setKind(kind).setZone(row.getZone()).setPriority(row.getPriority());
     return timelines.add(delivery, row.getEvents(), event, false, batch);
   }
 
@@ -803,7 +852,7 @@ final class DeliveryTable {
   }
 
   private void queue(DeliveryId delivery, StoredDelivery row, Batch batch) {
-    Lane lane = lane(row);
+    Lane lane = Lane.of(row);
     batch.put(
         ShardKeys.READY,
         ShardKeys.ready(lane, delivery),
@@ -830,7 +879,7 @@ final class DeliveryTable {
 
   /** Removes the row of a queued or deferred delivery from its table, and updates the counters. */
   private void removeWaiting(DeliveryId delivery, StoredDelivery row, Batch batch) {
-    Lane lane = lane(row);
+    Lane lane = Lane.of(row);
     switch (row.getState()) {
       case QUEUED -> {
         batch.delete(ShardKeys.READY, ShardKeys.ready(lane, delivery));
@@ -880,9 +929,5 @@ final class DeliveryTable {
     return state == DeliveryState.QUEUED
         || state == DeliveryState.DELIVERY_DEFERRED
         || state == DeliveryState.HELD;
-  }
-
-  static Lane lane(StoredDelivery row) {
-    return new Lane(row.getZone(), row.getDomain());
   }
 }

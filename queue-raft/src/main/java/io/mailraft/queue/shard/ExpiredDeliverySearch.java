@@ -7,10 +7,10 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.receiver.RetrySchedule;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -152,6 +152,7 @@ final class ExpiredDeliverySearch {
                     .setSeq(delivery.seq())
                     .setZone(lane.zone())
                     .setDomain(lane.domain())
+                    .setFlow(lane.flow().text())
                     .setEvents(row.get().getEvents())
                     .build();
             // After a hold, the field contains the operator's reason.
@@ -194,7 +195,7 @@ final class ExpiredDeliverySearch {
         // The message has ended since the row was read.
         return Long.MAX_VALUE;
       }
-      String account = MessageOwner.userName(message.get().getEnvelope());
+      String account = AccountIds.name(lane.flow().sender().account());
       if (targets.find(Kind.ACCOUNT, account).isPresent()) {
         return Long.MAX_VALUE;
       }

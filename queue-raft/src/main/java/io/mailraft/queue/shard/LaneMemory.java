@@ -3,6 +3,7 @@ package io.mailraft.queue.shard;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
+import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.shard.row.Lane;
@@ -17,8 +18,14 @@ import java.util.function.LongSupplier;
  * replica holds the lanes, so the leader delays what would activate more of them. Thread-safe.
  */
 final class LaneMemory {
-  /** Heap for a lane in the counters and in the rotation of the leader, without its domain. */
-  private static final int LANE_BYTES = 300;
+  /** Heap for a lane in the counters and in the rotation of the leader, without its names. */
+  private static final int LANE_BYTES = 400;
+
+  /**
+   * An account can have this many times the memory that is still free, which leaves a third to
+   * others (Choudhury and Hahne, 1998).
+   */
+  private static final int ACCOUNT_FACTOR = 2;
 
   private static final int DOMAIN_CHARS_MAX = 255;
 
@@ -34,7 +41,7 @@ final class LaneMemory {
   }
 
   static long bytes(Lane lane) {
-    return bytes(lane.domain().length());
+    return bytes(lane.chars());
   }
 
   private static long bytes(int domainChars) {
@@ -67,6 +74,12 @@ final class LaneMemory {
                     + counters.lanes().size()
                     + " in this shard; wait, cancel mail or increase the heap"));
       }
+      long ofAccount =
+          MessageOwner.of(record.getStoreMessage().getEnvelope()).map(counters::bytes).orElse(0L);
+      if (ofAccount / ACCOUNT_FACTOR >= bytesMax.getAsLong() - counters.bytes()) {
+        return CompletableFuture.failedFuture(
+            new BusyException(Shard.TOO_MANY_DOMAINS + " of this account; wait or cancel mail"));
+      }
       if (before + counters.bytes() >= bytesMax.getAsLong()) {
         return CompletableFuture.failedFuture(
             new BusyException("proposals in progress may need all memory for recipient domains"));
@@ -85,7 +98,7 @@ final class LaneMemory {
   private long needed(Record record) {
     if (record.hasStoreMessage()) {
       return record.getStoreMessage().getRecipientsList().stream()
-          .map(recipient -> new Lane(recipient.getZone(), recipient.getDomain()))
+          .map(recipient -> Lane.of(record.getStoreMessage().getEnvelope(), recipient))
           .filter(lane -> !counters.lanes().containsKey(lane))
           .distinct()
           .mapToLong(LaneMemory::bytes)

@@ -2,6 +2,7 @@ package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.NotificationRef;
 import io.mailraft.api.log.Recipient;
@@ -11,6 +12,8 @@ import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.api.stored.StoredUpload;
+import io.mailraft.config.flow.Sender;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.row.ContentRow;
@@ -102,7 +105,7 @@ final class MessageTable {
     // read a clock.
     List<StoredDelivery> rows =
         record.getRecipientsList().stream()
-            .map(recipient -> row(recipient, record.getEnvelope().getSendAtMillis(), stampMillis))
+            .map(recipient -> row(recipient, record.getEnvelope(), stampMillis))
             .toList();
     StoredMessage message =
         StoredMessage.newBuilder()
@@ -149,12 +152,9 @@ final class MessageTable {
         record.getRecipientsList().stream().filter(recipient -> recipient.getEnded() == 0).count();
   }
 
-  /**
-   * Creates the row of a new delivery.
-   *
-   * @param messageMillis time of the first attempt for the whole message; 0 if there is none
-   */
-  private static StoredDelivery row(Recipient recipient, long messageMillis, long stampMillis) {
+  /** Creates the row of a new delivery. */
+  private static StoredDelivery row(Recipient recipient, Envelope envelope, long stampMillis) {
+    long messageMillis = envelope.getSendAtMillis();
     long later = Math.max(messageMillis, recipient.getSendAtMillis());
     boolean isOpen = recipient.getEnded() == 0;
     long sendAtMillis = isOpen && later > stampMillis ? later : 0;
@@ -169,6 +169,8 @@ final class MessageTable {
         .setSendAtMillis(later > messageMillis ? later : 0)
         .setNotify(recipient.getNotify())
         .setOriginal(recipient.getOriginal())
+        .setSender(isOpen ? Flows.sender(envelope).text() : "")
+        .setPriority(DeliveryTable.stored(Flows.priority(envelope, recipient)))
         .build();
   }
 
@@ -180,6 +182,11 @@ final class MessageTable {
     if (recipients == 0 || recipients > RECIPIENTS_MAX) {
       return Optional.of(
           "message " + id + " has " + recipients + " recipients; allowed: 1 to " + RECIPIENTS_MAX);
+    }
+    Sender sender = Flows.sender(record.getEnvelope());
+    if (sender.text().indexOf('\0') >= 0 || sender.domain().indexOf(' ') >= 0) {
+      return Optional.of(
+          "the account or sender domain of message " + id + " has an invalid character");
     }
     if (record.getChunks() < 0 || record.getChunks() > CHUNKS_MAX) {
       return Optional.of("message " + id + " has more than " + CHUNKS_MAX + " chunks");

@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.NodeClaims;
 import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.row.Lane;
@@ -143,20 +144,21 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   }
 
   /**
-   * Returns whether the lane is limited on every node that takes claims of its zone. Returns false
-   * if there is no such node.
+   * Returns the narrowest scope in which a node has limited a lane, if every node that takes claims
+   * of its zone has limited it. Otherwise, and if there is no such node, the result is empty.
    */
-  boolean isLimited(Lane lane) {
-    boolean any = false;
+  Optional<LimitScope> limitOf(Lane lane) {
+    Optional<LimitScope> narrowest = Optional.empty();
     for (Map.Entry<Integer, NodeClaims> entry : nodeClaims.entrySet()) {
       if (isCandidate(entry, lane)) {
-        if (!entry.getValue().isLimited(lane)) {
-          return false;
+        Optional<LimitScope> scope = entry.getValue().limitOf(lane);
+        if (scope.isEmpty()) {
+          return scope;
         }
-        any = true;
+        narrowest = narrowest.filter(found -> !found.sender().isEmpty()).or(() -> scope);
       }
     }
-    return any;
+    return narrowest;
   }
 
   /** Returns why no node takes the queued deliveries of a lane. */
@@ -164,7 +166,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     if (nodeClaims.entrySet().stream().noneMatch(entry -> serves(entry, lane))) {
       return "no node delivers for zone " + lane.zone();
     }
-    return isLimited(lane)
+    return limitOf(lane).isPresent()
         ? "the site of " + lane.domain() + " is throttled, slow or paused"
         : "the connections of zone " + lane.zone() + " are in use";
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
@@ -11,6 +12,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -122,6 +124,10 @@ public record OpenMessages(Shard shard, ReadView view) {
         .setDomain(row.getDomain())
         .setNotify(row.getNotify())
         .setOriginal(row.getOriginal())
+        .setPriority(
+            Flows.priority(row.getPriority()) == Flows.priority(envelope.getPriority())
+                ? QueuePriority.QUEUE_PRIORITY_UNSPECIFIED
+                : Flows.stored(Flows.priority(row.getPriority())))
         .setSendAtMillis(later ? DeliveryTable.sendAtMillis(row, envelope) : 0)
         .setHeld(row.getState() == DeliveryState.HELD ? "held: " + row.getHeldReason() : "")
         .build();

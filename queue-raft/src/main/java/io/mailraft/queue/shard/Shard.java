@@ -519,16 +519,19 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
         : stateMachine.oldestDeliveryTracker().oldest();
   }
 
-  /** Returns the exact number of open deliveries of a lane by state, according to this replica. */
-  public DeliveryCounts lane(Lane lane) {
-    return remoteTotals().isPresent()
-        ? new ShardReader(group().view()).lane(lane)
-        : stateMachine.counters().lane(lane, group().view());
+  /**
+   * Returns the exact number of open deliveries from a zone to a domain, according to this replica.
+   */
+  public DeliveryCounts domain(String zone, String domain) {
+    return new ShardReader(group().view()).domain(zone, domain);
   }
 
-  /** Visits all lanes with open deliveries, and their exact numbers. Reads the database. */
-  public void forEachLane(BiConsumer<Lane, DeliveryCounts> visitor) {
-    new ShardReader(group().view()).forEachLane(visitor);
+  /**
+   * Visits each domain of each zone with open deliveries, as one of its lanes, and the exact
+   * numbers. Reads the database.
+   */
+  public void forEachDomain(BiConsumer<Lane, DeliveryCounts> visitor) {
+    new ShardReader(group().view()).forEachDomain(visitor);
   }
 
   /**

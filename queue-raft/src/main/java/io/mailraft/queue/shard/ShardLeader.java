@@ -32,7 +32,6 @@ import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +111,7 @@ final class ShardLeader implements AutoCloseable {
             this::ownerOf,
             () -> control.get().targets(),
             () -> settings.laneBytesMax().getAsLong() / CURSOR_MEMORY_DIVISOR,
+            flow -> settings.weights().applyAsInt(flow.sender().account()),
             planRequests::release);
     this.retention = new HistoryRetention(group.view(), stateMachine::historyBytes, settings);
     this.expiry =
@@ -155,13 +155,6 @@ final class ShardLeader implements AutoCloseable {
     tasks.every(name + "-deadlines", INTERVAL, deadlines::run);
     tasks.every(name + "-delays", INTERVAL, delays::runIfDue);
     planRequests.release();
-  }
-
-  private Collection<Lane> queuedLanes() {
-    return stateMachine.counters().lanes().entrySet().stream()
-        .filter(lane -> lane.getValue().queued() > 0)
-        .map(Map.Entry::getKey)
-        .toList();
   }
 
   /**
@@ -393,7 +386,7 @@ final class ShardLeader implements AutoCloseable {
 
   private void requeue() throws InterruptedException {
     recordTimeIfAhead();
-    scheduler.followSuspensions(this::queuedLanes);
+    scheduler.followSuspensions();
     scheduler.followSickNodes(
         control.get().nodes().values().stream()
             .collect(
@@ -621,12 +614,6 @@ final class ShardLeader implements AutoCloseable {
   }
 
   private static DeliveryRef ref(DeliveryId delivery, Lane lane, long claim) {
-    return DeliveryRef.newBuilder()
-        .setId(delivery.message().toByteString())
-        .setSeq(delivery.seq())
-        .setZone(lane.zone())
-        .setDomain(lane.domain())
-        .setClaim(claim)
-        .build();
+    return lane.ref(delivery).setClaim(claim).build();
   }
 }

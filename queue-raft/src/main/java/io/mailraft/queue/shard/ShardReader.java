@@ -160,7 +160,7 @@ public final class ShardReader {
   }
 
   /**
-   * Lists the queued deliveries of a zone by domain, then by message. Claimed deliveries are left
+   * Lists the queued deliveries of a zone by lane, then by message. Claimed deliveries are left
    * out.
    *
    * @param from {@link #first}, or the end of the previous page
@@ -273,18 +273,19 @@ public final class ShardReader {
    * @param limit maximum number of domains
    */
   public Map<String, DeliveryCounts> domains(String zone, String after, int limit) {
-    byte[] start =
-        after.isEmpty()
-            ? zonePrefix(zone, (byte) 0)
-            : ShardKeys.after(ShardKeys.lane(new Lane(zone, after)));
+    byte[] start = after.isEmpty() ? zonePrefix(zone, (byte) 0) : ShardKeys.domainEnd(zone, after);
     Map<String, DeliveryCounts> found = new LinkedHashMap<>();
     view.scan(
         ShardKeys.COUNTER,
         start,
         zonePrefix(zone, (byte) 1),
         (key, value) -> {
-          found.put(ShardKeys.lane(key).domain(), countsOf(value));
-          return found.size() < limit;
+          String domain = ShardKeys.lane(key).domain();
+          if (found.size() == limit && !found.containsKey(domain)) {
+            return false;
+          }
+          found.merge(domain, countsOf(value), DeliveryCounts::plus);
+          return true;
         });
     return found;
   }
@@ -296,18 +297,48 @@ public final class ShardReader {
         .orElse(DeliveryCounts.ZERO);
   }
 
-  /** Visits all lanes with open deliveries. */
-  void forEachLane(BiConsumer<Lane, DeliveryCounts> visitor) {
-    byte[][] next = {ShardKeys.FIRST};
+  /** Returns the number of open deliveries from a zone to a domain. */
+  DeliveryCounts domain(String zone, String domain) {
+    DeliveryCounts[] sum = {DeliveryCounts.ZERO};
+    forEachLane(
+        ShardKeys.domainFirst(zone, domain),
+        ShardKeys.domainEnd(zone, domain),
+        (_, row) -> sum[0] = sum[0].plus(countsOf(row)));
+    return sum[0];
+  }
+
+  /**
+   * Visits each domain of each zone that has open deliveries once, with one of its lanes and the
+   * numbers of all of them.
+   */
+  void forEachDomain(BiConsumer<Lane, DeliveryCounts> visitor) {
+    Map<Lane, DeliveryCounts> last = new HashMap<>(2);
+    forEachLane(
+        ShardKeys.FIRST,
+        ShardKeys.end(),
+        (lane, row) -> {
+          Lane domain = new Lane(lane.zone(), lane.domain());
+          if (!last.containsKey(domain)) {
+            last.forEach(visitor);
+            last.clear();
+          }
+          last.merge(domain, countsOf(row), DeliveryCounts::plus);
+        });
+    last.forEach(visitor);
+  }
+
+  /** Visits the lanes with open deliveries between two keys of {@link ShardKeys#COUNTER}. */
+  void forEachLane(byte[] from, byte[] to, BiConsumer<Lane, StoredCounter> visitor) {
+    byte[][] next = {from};
     int[] scanned = {0};
     do {
       scanned[0] = 0;
       view.scan(
           ShardKeys.COUNTER,
           next[0],
-          ShardKeys.end(),
+          to,
           (key, value) -> {
-            visitor.accept(ShardKeys.lane(key), countsOf(value));
+            visitor.accept(ShardKeys.lane(key), counterOf(value));
             next[0] = ShardKeys.after(key);
             return ++scanned[0] < LANES_PER_SCAN;
           });
@@ -353,10 +384,16 @@ public final class ShardReader {
   }
 
   private static DeliveryCounts countsOf(byte[] value) {
+    return countsOf(counterOf(value));
+  }
+
+  static DeliveryCounts countsOf(StoredCounter row) {
+    return new DeliveryCounts(row.getQueued(), row.getClaimed(), row.getDeferred(), row.getHeld());
+  }
+
+  private static StoredCounter counterOf(byte[] value) {
     try {
-      StoredCounter row = StoredCounter.parseFrom(value);
-      return new DeliveryCounts(
-          row.getQueued(), row.getClaimed(), row.getDeferred(), row.getHeld());
+      return StoredCounter.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
       throw new ApplyException("cannot parse a counter row", e);
     }

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * Retention and expiry settings of a shard.
@@ -20,6 +21,7 @@ import java.util.function.Supplier;
  * @param unread returns the events that a reader of the event stream still needs
  * @param laneBytesMax returns the heap for the lanes with queued or claimed deliveries
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach
+ * @param weights returns the weight of the account with an id; must not block
  */
 public record ShardSettings(
     Duration rememberEnded,
@@ -29,7 +31,8 @@ public record ShardSettings(
     Supplier<Optional<ExpirySettings>> expiry,
     Supplier<Optional<UnreadEvents>> unread,
     LongSupplier laneBytesMax,
-    Function<String, Set<String>> unreachedZones) {
+    Function<String, Set<String>> unreachedZones,
+    ToIntFunction<String> weights) {
 
   /** Settings of a shard without readers of the event stream and without a limit of lanes. */
   public ShardSettings(
@@ -46,6 +49,7 @@ public record ShardSettings(
         expiry,
         Optional::empty,
         () -> Long.MAX_VALUE,
-        node -> Set.of());
+        node -> Set.of(),
+        _ -> 1);
   }
 }

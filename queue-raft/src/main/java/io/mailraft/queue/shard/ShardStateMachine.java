@@ -29,6 +29,7 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredFence;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
@@ -50,6 +51,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -155,6 +157,7 @@ final class ShardStateMachine implements ReplicatedState {
     boolean complete = false;
     try {
       timelines.begin(at);
+      counters.begin(at.stampMillis());
       traffic.begin(at);
       List<ApplyResult> results = new ArrayList<>(entry.getRecordsCount());
       for (Record record : entry.getRecordsList()) {
@@ -361,7 +364,7 @@ final class ShardStateMachine implements ReplicatedState {
       case REROUTE -> {
         int moved = 0;
         for (DeliveryRef ref : record.getReroute().getDeliveriesList()) {
-          Lane from = new Lane(ref.getZone(), ref.getDomain());
+          Lane from = Lane.of(ref);
           moved += deliveries.reroute(idOf(ref), from, record.getReroute(), batch) ? 1 : 0;
         }
         yield new ApplyResult.Accepted(at.index(), moved);
@@ -497,11 +500,7 @@ final class ShardStateMachine implements ReplicatedState {
     int claimed = 0;
     for (DeliveryRef ref : record.getDeliveriesList()) {
       ClaimOwner owner =
-          new ClaimOwner(
-              record.getNode(),
-              record.getEpoch(),
-              new Lane(ref.getZone(), ref.getDomain()),
-              at.index());
+          new ClaimOwner(record.getNode(), record.getEpoch(), Lane.of(ref), at.index());
       claimed += deliveries.claim(idOf(ref), owner, at.stampMillis(), batch) ? 1 : 0;
     }
     return new ApplyResult.Accepted(at.index(), claimed);
@@ -516,6 +515,9 @@ final class ShardStateMachine implements ReplicatedState {
       } else if (isOwner(delivery, record.getNode(), record.getEpoch(), outcome.getClaim())) {
         accepted++;
         Optional<DeliveryOperation> operation = deliveries.operationAfterClaim(delivery);
+        if (outcome.getKind() != io.mailraft.api.log.OutcomeKind.RETURNED) {
+          counters.onAttempt(Objects.requireNonNull(deliveries.claims().get(delivery)).lane());
+        }
         outcome(delivery, outcome, record.getNode(), at, batch);
         applyAfterClaim(delivery, operation, at, batch);
       } else if (outcome.getKind() == io.mailraft.api.log.OutcomeKind.DELIVERED
@@ -697,6 +699,7 @@ final class ShardStateMachine implements ReplicatedState {
       case RELEASE -> deliveries.release(delivery, record.getReason(), at.stampMillis(), batch);
       case RETRY -> deliveries.retry(delivery, record.getReason(), at.stampMillis(), batch);
       case MOVE -> deliveries.move(delivery, record.getZone(), record.getReason(), batch);
+      case PRIORITIZE -> deliveries.prioritize(delivery, record, batch);
       case CANCEL, EXPIRE_AT_DEADLINE, BOUNCE -> endWaiting(delivery, record, at, batch);
       case OPERATION_KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new ApplyException(
@@ -736,7 +739,7 @@ final class ShardStateMachine implements ReplicatedState {
     int expired = 0;
     for (OverdueDelivery overdue : record.getDeliveriesList()) {
       DeliveryId delivery = new DeliveryId(MessageId.of(overdue.getId()), overdue.getSeq());
-      Lane lane = new Lane(overdue.getZone(), overdue.getDomain());
+      Lane lane = new Lane(overdue.getZone(), overdue.getDomain(), Flow.parse(overdue.getFlow()));
       if (deliveries.removeExpired(delivery, lane, overdue.getEvents(), batch)) {
         StoredEvent.Builder event = StoredEvent.newBuilder().setReply(record.getReason());
         end(delivery, DeliveryState.END_EXPIRED, event, FAILURE, at, 0, batch);

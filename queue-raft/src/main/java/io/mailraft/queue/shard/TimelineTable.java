@@ -207,6 +207,7 @@ final class TimelineTable {
     return switch (report) {
       case BOUNCE_REPORT -> EventKind.EVENT_BOUNCE_REPORTED;
       case COMPLAINT_REPORT -> EventKind.EVENT_COMPLAINED;
+      case UNSUBSCRIBE_REPORT -> EventKind.EVENT_UNSUBSCRIBED;
       case OTHER_REPORT -> EventKind.EVENT_REPORT_RECEIVED;
       case REPORT_KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new ApplyException(

@@ -165,6 +165,7 @@ class AutomaticActionsTest {
                   "192.0.2.10",
                   "451 4.7.0 Too fast",
                   Optional.of(node + i + "@example.net"),
+                  Optional.empty(),
                   new AutomaticActions.Traffic(30, 20));
         }
       }

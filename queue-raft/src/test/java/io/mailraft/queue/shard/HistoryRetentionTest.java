@@ -63,7 +63,8 @@ class HistoryRetentionTest {
             Optional::empty,
             unread,
             () -> Long.MAX_VALUE,
-            node -> Set.of()));
+            node -> Set.of(),
+            account -> 1));
   }
 
   private void apply(Record.Builder record) {

@@ -98,7 +98,7 @@ class LaneMemoryTest {
     int domains = ShardReader.LANES_PER_SCAN + 1;
     store(1, 0, domains, LATER);
     List<Lane> visited = new ArrayList<>();
-    new ShardReader(group.view()).forEachLane((lane, _) -> visited.add(lane));
+    new ShardReader(group.view()).forEachDomain((lane, _) -> visited.add(lane));
     assertThat(visited).hasSize(domains);
     assertThat(new HashSet<>(visited)).hasSize(domains);
   }
@@ -133,7 +133,8 @@ class LaneMemoryTest {
               checks.incrementAndGet();
               return bytesMax.get();
             },
-            node -> Set.of());
+            node -> Set.of(),
+            account -> 1);
     ClusterState control = new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0));
     try (ShardLeader leader =
         new ShardLeader(

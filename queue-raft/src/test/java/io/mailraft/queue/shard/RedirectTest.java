@@ -20,6 +20,7 @@ import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
@@ -521,7 +522,7 @@ class RedirectTest {
     assertThat(taken).containsExactly(lanes.get(5));
     // At the end of the rotation, but known to have room.
     nodes.room.add(lanes.get(99));
-    reassignments.moveToFront(TWO, lanes.get(99));
+    reassignments.moveToFront(TWO, LimitScope.ofDomain(lanes.get(99)));
     reassignments.assign(one -> taken.add(one.lane()));
     assertThat(taken).containsExactly(lanes.get(5), lanes.get(99));
     assertThat(reassignments.takeExpired()).isEmpty();

@@ -106,7 +106,7 @@ final class ShardInvariants {
         (key, value) -> {
           DeliveryId delivery = ShardKeys.lastDelivery(key);
           StoredDelivery row = parseDelivery(value);
-          Lane lane = DeliveryTable.lane(row);
+          Lane lane = Lane.of(row);
           int places = 0;
           places += view.get(ShardKeys.READY, ShardKeys.ready(lane, delivery)).isPresent() ? 1 : 0;
           places += view.get(ShardKeys.CLAIM, ShardKeys.delivery(delivery)).isPresent() ? 1 : 0;
@@ -219,12 +219,16 @@ final class ShardInvariants {
                     DeliveryCounts.ZERO;
               };
           if (!one.equals(DeliveryCounts.ZERO)) {
-            counted.merge(DeliveryTable.lane(row), one, DeliveryCounts::plus);
+            counted.merge(Lane.of(row), one, DeliveryCounts::plus);
           }
           return true;
         });
     Map<Lane, DeliveryCounts> stored = new HashMap<>();
-    new ShardReader(view).forEachLane(stored::put);
+    new ShardReader(view)
+        .forEachLane(
+            ShardKeys.FIRST,
+            ShardKeys.end(),
+            (lane, row) -> stored.put(lane, ShardReader.countsOf(row)));
     assertThat(stored).as("rows of counters").isEqualTo(counted);
     Map<Lane, DeliveryCounts> active = new HashMap<>(counted);
     active.values().removeIf(counts -> counts.queued() == 0 && counts.claimed() == 0);

@@ -175,6 +175,8 @@ final class TimelineInvariants {
           EVENT_COMPLAINED,
           EVENT_REPORT_RECEIVED,
           EVENT_INCIDENT,
+          EVENT_PRIORITIZED,
+          EVENT_UNSUBSCRIBED,
           EVENT_KIND_UNSPECIFIED,
           UNRECOGNIZED ->
           false;

@@ -46,7 +46,7 @@ class OneNodeQueueTest {
       MessageId many = submit(queue, body(300), 7);
       await("claims of all, but " + queue.zones(), () -> sink.held().size() == sent.size() + 7);
       assertThat(queue.zones()).containsExactly(Map.entry(ZONE, new DeliveryCounts(0, 14, 0, 0)));
-      assertThat(queue.lane(ZONE, "d1.example")).isEqualTo(new DeliveryCounts(0, 7 + 3, 0, 0));
+      assertThat(queue.domain(ZONE, "d1.example")).isEqualTo(new DeliveryCounts(0, 7 + 3, 0, 0));
       sink.manner(Manner.DELIVER);
       cluster.awaitEmpty();
       sent.forEach((id, body) -> assertThat(sink.content(id)).hasValue(body));

@@ -131,7 +131,7 @@ class RemoteShardTest {
     Map<String, DeliveryCounts> zones = Map.of(UNSERVED, new DeliveryCounts(80, 0, 0, 0));
     await("counts of the replica", () -> local.zones().equals(zones));
     await("counts without a replica", () -> remote.zones().equals(zones));
-    awaitSame("lane", queue -> queue.lane(UNSERVED, "list0.example"));
+    awaitSame("lane", queue -> queue.domain(UNSERVED, "list0.example"));
     awaitSame("domains", queue -> queue.browser().domains(UNSERVED, "", 10));
     awaitSame(
         "largest domains",

@@ -2,6 +2,7 @@ package io.mailraft.security.account;
 
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.AccountIds;
 import io.netty.util.AttributeKey;
 import java.util.Optional;
 import java.util.Set;
@@ -10,6 +11,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Authenticated account of a client.
  *
+ * @param id {@linkplain AccountIds id} under which its mail and its data are stored
  * @param name name as the client sent it
  * @param trustRouting whether the X-Sending-Zone header of its messages is used to choose their
  *     zone
@@ -20,6 +22,7 @@ import java.util.function.BooleanSupplier;
  *     there is none
  */
 public record Account(
+    String id,
     String name,
     boolean trustRouting,
     Set<AccessRight> rights,
@@ -32,6 +35,16 @@ public record Account(
 
   public Account {
     rights = Set.copyOf(rights);
+  }
+
+  /** Creates an account that is managed outside of the cluster, so that its id is its name. */
+  public Account(
+      String name,
+      boolean trustRouting,
+      Set<AccessRight> rights,
+      AccountLimits limits,
+      String credential) {
+    this(name, name, trustRouting, rights, limits, credential);
   }
 
   /** Creates an account that can send, and read and change only its own messages. */

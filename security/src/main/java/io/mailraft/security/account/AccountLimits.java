@@ -16,20 +16,22 @@ import java.util.Set;
  * @param networks networks of the clients that can use the account
  * @param untilMillis Unix time at which the account or its API key expires, in milliseconds; 0:
  *     never
+ * @param policy settings for its mail
  */
 public record AccountLimits(
     List<DomainPattern> domains,
     boolean anyDomain,
     Set<String> zones,
     List<Cidr> networks,
-    long untilMillis) {
+    long untilMillis,
+    SendingPolicy policy) {
   /** No limits of the account itself. Domains of other accounts stay reserved. */
   public static final AccountLimits NONE =
-      new AccountLimits(List.of(), false, Set.of(), List.of(), 0);
+      new AccountLimits(List.of(), false, Set.of(), List.of(), 0, SendingPolicy.DEFAULT);
 
   /** No limits, and the right to use the domains of other accounts. */
   public static final AccountLimits ANY_DOMAIN =
-      new AccountLimits(List.of(), true, Set.of(), List.of(), 0);
+      new AccountLimits(List.of(), true, Set.of(), List.of(), 0, SendingPolicy.DEFAULT);
 
   /** Maximum number of domains, of zones and of networks. */
   static final int LIST_MAX = 1000;
@@ -55,7 +57,8 @@ public record AccountLimits(
         false,
         Set.copyOf(zones),
         List.of(),
-        0);
+        0,
+        SendingPolicy.DEFAULT);
   }
 
   /** Returns these limits with the domains and zones of a hook, if it has returned some. */
@@ -65,7 +68,8 @@ public record AccountLimits(
         anyDomain && ofHook.domains.isEmpty(),
         ofHook.zones.isEmpty() ? zones : ofHook.zones,
         networks,
-        untilMillis);
+        untilMillis,
+        policy);
   }
 
   /**
@@ -79,7 +83,12 @@ public record AccountLimits(
 
   /** Returns whether messages can use a zone. */
   public boolean allowsZone(String zone) {
-    return zones.isEmpty() || zones.contains(zone);
+    return zones.isEmpty() || namesZone(zone);
+  }
+
+  /** Returns whether the operator has given the account this zone by name. */
+  public boolean namesZone(String zone) {
+    return zones.contains(zone) || policy.ownZone().filter(zone::equals).isPresent();
   }
 
   /** Returns whether a client with this address can use the account. */

@@ -9,9 +9,12 @@ import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
+import io.mailraft.config.flow.Priority;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.queue.control.Namespace;
@@ -212,7 +215,7 @@ public final class AccountStore {
         password.isEmpty()
             ? ""
             : ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random));
-    ReservedDomains before = accounts.reservedDomains().orElse(ReservedDomains.NONE);
+    Reservations before = accounts.reservations().orElse(Reservations.NONE);
     edit(
         name,
         current -> {
@@ -233,6 +236,10 @@ public final class AccountStore {
               current.orElse(StoredAccount.getDefaultInstance()).toBuilder();
           next.setInfo(
               checked.toBuilder()
+                  .setId(
+                      current.isEmpty()
+                          ? AccountIds.of(name, ApiKey.randomId(random))
+                          : next.getInfo().getId())
                   .addAllKeys(next.getInfo().getKeysList())
                   .setCreatedMillis(
                       current.isEmpty() ? clock.millis() : next.getInfo().getCreatedMillis()));
@@ -248,13 +255,14 @@ public final class AccountStore {
    * Returns the accounts that could use the new domains of an account before, as senders or by the
    * key of a parent domain.
    */
-  private List<String> losingAccess(AccountInfo changed, ReservedDomains before) {
-    ReservedDomains added =
-        new ReservedDomains(
+  private List<String> losingAccess(AccountInfo changed, Reservations before) {
+    Reservations added =
+        new Reservations(
             changed.getDomainsList().stream()
                 .map(DomainPattern::parse)
                 .filter(pattern -> !before.covers(pattern))
-                .collect(Collectors.toSet()));
+                .collect(Collectors.toSet()),
+            Set.of());
     if (added.patterns().isEmpty()) {
       return List.of();
     }
@@ -269,7 +277,7 @@ public final class AccountStore {
         .toList();
   }
 
-  private static boolean losesKey(AccountLimits limits, ReservedDomains added) {
+  private static boolean losesKey(AccountLimits limits, Reservations added) {
     return limits.domains().stream()
         .map(pattern -> pattern.subdomains() ? "any." + pattern.domain() : pattern.domain())
         .anyMatch(domain -> added.closestParent(domain, limits).isPresent());
@@ -321,6 +329,15 @@ public final class AccountStore {
       Set<String> networks = new LinkedHashSet<>();
       requested.getNetworksList().forEach(text -> networks.add(Cidr.parse(text).toString()));
       checked.addAllDomains(domains).addAllNetworks(networks);
+      checked.setPriority(priority(requested.getPriority()));
+      if (!requested.getReturnPathDomain().isEmpty()) {
+        checked.setReturnPathDomain(
+            DomainName.of(requested.getReturnPathDomain())
+                .orElseThrow(
+                    () ->
+                        invalid(
+                            "invalid domain for return paths; expected a name like bounces.example.com")));
+      }
     } catch (IllegalArgumentException e) {
       throw invalid(String.valueOf(e.getMessage()));
     }
@@ -330,7 +347,22 @@ public final class AccountStore {
       }
       checked.addZones(zone);
     }
-    return checked.build();
+    if (requested.getWeight() < 0 || requested.getWeight() > SendingPolicy.WEIGHT_MAX) {
+      throw invalid("invalid weight; expected 1 to " + SendingPolicy.WEIGHT_MAX);
+    }
+    return checked
+        .setWeight(Math.max(1, requested.getWeight()))
+        .setOwnZone(requested.getOwnZone())
+        .setKeepComplaints(requested.getKeepComplaints())
+        .build();
+  }
+
+  private static String priority(String requested) throws AccountException {
+    return requested.isEmpty()
+        ? ""
+        : Priority.find(requested)
+            .orElseThrow(() -> invalid("unknown priority; expected high, normal or low"))
+            .text();
   }
 
   private static Set<Role> roles(List<Role> requested) throws AccountException {
@@ -384,6 +416,7 @@ public final class AccountStore {
             .setId(key.id())
             .setName(request.getName())
             .addAllRoles(roles(request.getRolesList()))
+            .setPriority(priority(request.getPriority()))
             .setUntilMillis(until(request.getUntilMillis()))
             .setCreatedMillis(clock.millis())
             .build();
@@ -479,8 +512,11 @@ public final class AccountStore {
   }
 
   private StoredAccount stored(UserEntry user, String line) {
+    // The account keeps its id, and with it the mail and the suppressions from the time of the
+    // file.
     AccountInfo.Builder info =
         AccountInfo.newBuilder()
+            .setId(user.account().id())
             .setTrustRouting(user.account().trustRouting())
             .setAnyDomain(user.account().limits().anyDomain())
             .setCreatedMillis(clock.millis());

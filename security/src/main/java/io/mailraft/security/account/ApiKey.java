@@ -32,8 +32,13 @@ public record ApiKey(String id, String text) {
 
   /** Creates a random key. */
   static ApiKey create(SecureRandom random) {
-    String id = PREFIX + text(random, ID_CHARS);
+    String id = PREFIX + randomId(random);
     return new ApiKey(id, id + '_' + text(random, SECRET_CHARS));
+  }
+
+  /** Returns a text with 49 random bits. */
+  static String randomId(SecureRandom random) {
+    return text(random, ID_CHARS);
   }
 
   private static String text(SecureRandom random, int length) {

@@ -54,7 +54,8 @@ public record ClusterAccount(
             info.getAnyDomain(),
             Set.copyOf(new HashSet<>(info.getZonesList())),
             info.getNetworksList().stream().map(Cidr::parse).toList(),
-            info.getUntilMillis());
+            info.getUntilMillis(),
+            SendingPolicy.of(info));
     Set<AccessRight> rights = rights(info.getRolesList());
     // An account without a password can have sessions, too.
     String credential =
@@ -66,15 +67,16 @@ public record ClusterAccount(
           key.getId(),
           new Key(
               new Account(
+                  info.getId(),
                   row.key(),
                   info.getTrustRouting(),
                   ofKey(rights, key),
-                  until(limits, key.getUntilMillis()),
+                  ofKey(limits, key),
                   credential(key.getId())),
               hash));
     }
     return new ClusterAccount(
-        new Account(row.key(), info.getTrustRouting(), rights, limits, credential),
+        new Account(info.getId(), row.key(), info.getTrustRouting(), rights, limits, credential),
         stored.getPasswordHash().isEmpty()
             ? Optional.empty()
             : Optional.of(PasswordHash.parse(stored.getPasswordHash())),
@@ -114,14 +116,19 @@ public record ClusterAccount(
     return rights;
   }
 
-  private static AccountLimits until(AccountLimits limits, long keyUntilMillis) {
+  private static AccountLimits ofKey(AccountLimits limits, KeyInfo key) {
     long untilMillis =
-        Stream.of(limits.untilMillis(), keyUntilMillis)
+        Stream.of(limits.untilMillis(), key.getUntilMillis())
             .filter(millis -> millis != 0)
             .min(Long::compare)
             .orElse(0L);
     return new AccountLimits(
-        limits.domains(), limits.anyDomain(), limits.zones(), limits.networks(), untilMillis);
+        limits.domains(),
+        limits.anyDomain(),
+        limits.zones(),
+        limits.networks(),
+        untilMillis,
+        limits.policy().withPriority(key.getPriority()));
   }
 
   /** Returns the credential of an account after a login with an API key. */

@@ -2,6 +2,7 @@ package io.mailraft.security.account;
 
 import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.api.log.EntryBackup;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
@@ -66,7 +67,7 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
       Map<String, ClusterAccount> byName,
       Map<String, ClusterAccount> byKey,
       List<PasswordHash> hashes,
-      ReservedDomains reserved) {
+      Reservations reserved) {
 
     static Accounts of(Map<String, ClusterAccount> byName) {
       Map<String, ClusterAccount> byKey = new HashMap<>();
@@ -80,9 +81,12 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
               .flatMap(account -> account.hash().stream())
               .sorted(Comparator.comparingLong(PasswordHash::cost))
               .toList(),
-          new ReservedDomains(
+          new Reservations(
               byName.values().stream()
                   .flatMap(account -> account.account().limits().domains().stream())
+                  .collect(Collectors.toSet()),
+              byName.values().stream()
+                  .flatMap(account -> account.account().limits().policy().ownZone().stream())
                   .collect(Collectors.toSet())));
     }
   }
@@ -192,8 +196,8 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
     return current.isPresent();
   }
 
-  /** Returns the domains that accounts have; empty before the accounts have been read. */
-  public Optional<ReservedDomains> reservedDomains() {
+  /** Returns the domains and zones that accounts have; empty before the accounts have been read. */
+  public Optional<Reservations> reservations() {
     return current.map(Accounts::reserved);
   }
 
@@ -210,6 +214,24 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
 
   public Optional<ClusterAccount> find(String name) {
     return current.flatMap(accounts -> Optional.ofNullable(accounts.byName().get(name)));
+  }
+
+  /**
+   * Returns the account with an id; empty if it was removed, even if another account has its name
+   * now.
+   */
+  public Optional<Account> withId(String id) {
+    return find(AccountIds.name(id))
+        .map(ClusterAccount::account)
+        .filter(account -> account.id().equals(id));
+  }
+
+  /**
+   * Returns the settings for the mail of the account with an id; the defaults if there is no such
+   * account.
+   */
+  public SendingPolicy policy(String id) {
+    return withId(id).map(account -> account.limits().policy()).orElse(SendingPolicy.DEFAULT);
   }
 
   private Optional<ClusterAccount> ofKey(ApiKey key) {

@@ -14,7 +14,8 @@ import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
 import io.mailraft.security.account.PasswordHash;
-import io.mailraft.security.account.ReservedDomains;
+import io.mailraft.security.account.Reservations;
+import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.LoginLimiter.Login;
 import java.io.IOException;
@@ -162,9 +163,17 @@ public final class Authenticator implements AutoCloseable {
     return listener.required() || (listener.requiredWithHook() && plugins.hasRunningHook());
   }
 
-  /** Returns the domains that accounts have; empty before the accounts have been read. */
-  public Optional<ReservedDomains> reservedDomains() {
-    return cluster.reservedDomains();
+  /** Returns the domains and zones that accounts have; empty before the accounts have been read. */
+  public Optional<Reservations> reservations() {
+    return cluster.reservations();
+  }
+
+  /**
+   * Returns the settings for the mail of the account with an id; the defaults if it is no account
+   * of the cluster.
+   */
+  public SendingPolicy policy(String accountId) {
+    return cluster.policy(accountId);
   }
 
   /** Returns the accounts of the cluster, and those of the users file that they do not hide. */
@@ -243,6 +252,7 @@ public final class Authenticator implements AutoCloseable {
         .map(
             known ->
                 new Account(
+                    known.account().id(),
                     login.name(),
                     false,
                     known.account().has(AccessRight.SEND) ? login.rights() : Set.of(),

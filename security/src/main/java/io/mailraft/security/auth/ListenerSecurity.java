@@ -1,6 +1,6 @@
 package io.mailraft.security.auth;
 
-import io.mailraft.security.account.ReservedDomains;
+import io.mailraft.security.account.Reservations;
 import java.util.Optional;
 
 /**
@@ -16,9 +16,9 @@ public record ListenerSecurity(
       new ListenerSecurity(Optional.empty(), Optional.empty());
 
   /** Returns the domains that accounts have; empty before the accounts have been read. */
-  public Optional<ReservedDomains> reservedDomains() {
+  public Optional<Reservations> reservations() {
     return authenticator.isPresent()
-        ? authenticator.get().reservedDomains()
-        : Optional.of(ReservedDomains.NONE);
+        ? authenticator.get().reservations()
+        : Optional.of(Reservations.NONE);
   }
 }

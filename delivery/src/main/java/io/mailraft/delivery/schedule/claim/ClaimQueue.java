@@ -1,17 +1,29 @@
 package io.mailraft.delivery.schedule.claim;
 
+import io.mailraft.config.flow.FairQueue;
+import io.mailraft.config.flow.Flow;
+import io.mailraft.delivery.Claim;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** Waiting claims, grouped by message, the oldest message first. Guarded by the zone's lock. */
+/**
+ * Waiting claims, grouped by message. Priorities and tenants take turns (I15), and the oldest
+ * message of each goes first. Guarded by the zone's lock.
+ */
 public final class ClaimQueue {
   private final LinkedHashMap<String, ArrayDeque<ActiveClaim>> messages = new LinkedHashMap<>();
+  private final FairQueue<String> turns = new FairQueue<>();
   private int claims;
 
   public boolean isEmpty() {
@@ -31,10 +43,12 @@ public final class ClaimQueue {
     messages
         .computeIfAbsent(activeClaim.claim().messageId(), id -> new ArrayDeque<>(2))
         .add(activeClaim);
+    Claim claim = activeClaim.claim();
+    turns.add(claim.messageId(), claim.flow(), claim.weight());
     count(activeClaim, 1);
   }
 
-  /** Adds claims of one message at the front. */
+  /** Adds claims of one message before the others of their tenant. */
   public void putFirst(List<ActiveClaim> some) {
     String id = some.getFirst().claim().messageId();
     ArrayDeque<ActiveClaim> message = messages.remove(id);
@@ -46,6 +60,27 @@ public final class ClaimQueue {
       count(activeClaim, 1);
     }
     messages.putFirst(id, message);
+    Claim claim = some.getFirst().claim();
+    turns.addFirst(id, claim.flow(), claim.weight());
+  }
+
+  /** Returns the claim whose turn it is. The queue must not be empty. */
+  public ActiveClaim next() {
+    return message(turns.first()).element();
+  }
+
+  private ArrayDeque<ActiveClaim> message(String id) {
+    return Objects.requireNonNull(messages.get(id));
+  }
+
+  /** Adds the next claim of each of the next tenants to a list. */
+  public void addHeads(int most, List<Claim> heads) {
+    turns.heads(most).forEach(id -> heads.add(message(id).element().claim()));
+  }
+
+  /** Counts claims that {@link #take} has returned and whose transaction starts. */
+  public void onSent(Claim first, int sends) {
+    turns.onSent(first.flow(), first.weight(), sends);
   }
 
   /** Returns the claim that waits longest. The queue must not be empty. */
@@ -58,11 +93,11 @@ public final class ClaimQueue {
    * of the message keep their position. All returned claims have the same content.
    */
   public List<ActiveClaim> take(int most) {
-    Iterator<ArrayDeque<ActiveClaim>> all = messages.values().iterator();
-    if (!all.hasNext()) {
+    if (isEmpty()) {
       return List.of();
     }
-    ArrayDeque<ActiveClaim> message = all.next();
+    String id = turns.first();
+    ArrayDeque<ActiveClaim> message = message(id);
     List<ActiveClaim> taken = new ArrayList<>(Math.min(message.size(), most));
     while (taken.size() < most
         && !message.isEmpty()
@@ -72,7 +107,8 @@ public final class ClaimQueue {
       taken.add(activeClaim);
     }
     if (message.isEmpty()) {
-      all.remove();
+      messages.remove(id);
+      turns.remove(id);
     }
     return taken;
   }
@@ -81,8 +117,37 @@ public final class ClaimQueue {
     return one.claim().message().hasContentOf(other.claim().message());
   }
 
-  /** Removes and returns the youngest claims of a domain, up to a maximum number. */
-  public List<ActiveClaim> takeYoungest(DomainClaims domainClaims, int most) {
+  /** Removes and returns the claims of a domain that would be sent last, up to a maximum number. */
+  public List<ActiveClaim> takeLast(DomainClaims domainClaims, int most) {
+    if (turns.lines() <= 1 || most <= 0) {
+      return takeYoungest(domainClaims, most);
+    }
+    record Ranked(ActiveClaim claim, double turn) {}
+    Map<Flow, Integer> counts = new HashMap<>();
+    List<Ranked> ranked = new ArrayList<>();
+    for (ArrayDeque<ActiveClaim> message : messages.values()) {
+      for (ActiveClaim one : message) {
+        if (one.domainClaims() == domainClaims) {
+          Flow flow = one.claim().flow();
+          int before = counts.merge(flow, 1, Integer::sum) - 1;
+          int spacing =
+              switch (flow.priority()) {
+                case HIGH -> 1;
+                case NORMAL -> FairQueue.SENDS_PER_LOWER_SEND;
+                case LOW -> FairQueue.SENDS_PER_LOWER_SEND * FairQueue.SENDS_PER_LOWER_SEND;
+              };
+          ranked.add(new Ranked(one, (double) before * spacing / one.claim().weight()));
+        }
+      }
+    }
+    // The sort is stable, so the youngest of equal claims is the last one.
+    ranked.sort(Comparator.comparingDouble(Ranked::turn));
+    Set<ActiveClaim> last =
+        ranked.reversed().stream().limit(most).map(Ranked::claim).collect(Collectors.toSet());
+    return takeIf(last::contains);
+  }
+
+  private List<ActiveClaim> takeYoungest(DomainClaims domainClaims, int most) {
     List<ActiveClaim> taken = new ArrayList<>(Math.min(most, claims));
     Iterator<ArrayDeque<ActiveClaim>> youngest = messages.sequencedValues().reversed().iterator();
     while (taken.size() < most && youngest.hasNext()) {
@@ -98,6 +163,7 @@ public final class ClaimQueue {
       }
       if (message.isEmpty()) {
         youngest.remove();
+        turns.remove(taken.getLast().claim().messageId());
       }
     }
     return taken;
@@ -119,6 +185,7 @@ public final class ClaimQueue {
       }
       if (message.isEmpty()) {
         all.remove();
+        turns.remove(taken.getLast().claim().messageId());
       }
     }
     return taken;
@@ -130,7 +197,9 @@ public final class ClaimQueue {
     for (ArrayDeque<ActiveClaim> message : messages.values()) {
       message.removeIf(claim -> condition.test(claim) && taken.add(claim));
     }
-    messages.values().removeIf(ArrayDeque::isEmpty);
+    messages
+        .entrySet()
+        .removeIf(message -> message.getValue().isEmpty() && turns.remove(message.getKey()));
     taken.forEach(claim -> count(claim, -1));
     return taken;
   }
@@ -139,6 +208,7 @@ public final class ClaimQueue {
   public List<ActiveClaim> drain() {
     List<ActiveClaim> all = new ArrayList<>(claims);
     messages.values().forEach(all::addAll);
+    messages.keySet().forEach(turns::remove);
     messages.clear();
     all.forEach(activeClaim -> count(activeClaim, -1));
     return all;
@@ -148,7 +218,7 @@ public final class ClaimQueue {
   public boolean preferOtherSender(String sender) {
     for (Map.Entry<String, ArrayDeque<ActiveClaim>> message : messages.entrySet()) {
       if (!message.getValue().element().claim().message().sender().equals(sender)) {
-        messages.putFirst(message.getKey(), message.getValue());
+        turns.prefer(message.getKey());
         return true;
       }
     }

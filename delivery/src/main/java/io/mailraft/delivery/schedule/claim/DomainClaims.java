@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule.claim;
 
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.route.Route;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class DomainClaims {
   private final String domain;
+  private final Optional<Sender> sender;
   private final AtomicInteger held = new AtomicInteger();
   private final AtomicLong ended = new AtomicLong();
 
@@ -68,9 +70,13 @@ public final class DomainClaims {
   private long measuredNanos;
 
   /**
+   * @param sender the only sender of the claims, because of an automatic action for it; empty for
+   *     all other senders
    * @param settings settings for receivers until the route of the domain is known
    */
-  public DomainClaims(String domain, ReceiverSettings settings, long nowNanos) {
+  public DomainClaims(
+      String domain, Optional<Sender> sender, ReceiverSettings settings, long nowNanos) {
+    this.sender = sender;
     this.settings = settings;
     this.domain = domain;
     this.measuredNanos = nowNanos;
@@ -79,6 +85,15 @@ public final class DomainClaims {
 
   public String domain() {
     return domain;
+  }
+
+  public Optional<Sender> sender() {
+    return sender;
+  }
+
+  /** Returns the sender as limits name it. */
+  public String senderText() {
+    return sender.map(Sender::text).orElse("");
   }
 
   /** Returns the number of claims without an outcome. */

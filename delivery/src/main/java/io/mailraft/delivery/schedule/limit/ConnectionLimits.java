@@ -1,5 +1,7 @@
 package io.mailraft.delivery.schedule.limit;
 
+import io.mailraft.config.flow.FairQueue;
+import io.mailraft.delivery.Claim;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,6 +26,14 @@ public final class ConnectionLimits {
   public interface Claimant {
     /** Called when the limit may have room. */
     void roomForConnection();
+
+    /**
+     * Returns claims as for {@link Turns#join}. Called by {@link #enter}, under the locks of its
+     * caller.
+     */
+    default List<Claim> nextClaims() {
+      return List.of();
+    }
   }
 
   /** A connection under limits that can be closed while it is idle. */
@@ -34,7 +44,7 @@ public final class ConnectionLimits {
 
   private static final class Counted {
     private int open;
-    private final LinkedHashSet<Claimant> queue = new LinkedHashSet<>();
+    private final FairQueue<Claimant> queue = new FairQueue<>();
     private final LinkedHashSet<Holder> idle = new LinkedHashSet<>();
     private Optional<Claimant> offered = Optional.empty();
     private long offerEndsNanos;
@@ -93,7 +103,7 @@ public final class ConnectionLimits {
       withdraw(claimant);
       waiting.put(claimant, counter);
     }
-    if (counted.queue.add(claimant) && !counted.idle.isEmpty()) {
+    if (Turns.join(counted.queue, claimant, claimant.nextClaims()) && !counted.idle.isEmpty()) {
       Holder oldest = counted.idle.removeFirst();
       executor.execute(oldest::yieldIfIdle);
     }
@@ -140,7 +150,7 @@ public final class ConnectionLimits {
     long now = System.nanoTime();
     boolean free = counted.offered.isEmpty() || now - counted.offerEndsNanos >= 0;
     if (free && !counted.queue.isEmpty()) {
-      Claimant first = counted.queue.removeFirst();
+      Claimant first = counted.queue.poll();
       counted.offered = Optional.of(first);
       counted.offerEndsNanos = now + OFFER_NANOS;
       executor.execute(first::roomForConnection);

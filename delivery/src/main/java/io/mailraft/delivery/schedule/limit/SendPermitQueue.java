@@ -1,9 +1,10 @@
 package io.mailraft.delivery.schedule.limit;
 
+import io.mailraft.config.flow.FairQueue;
+import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SendPermits;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   open   -no permit is left-> closed, permits are requested
- *   closed -permits may be available-> open; the waiting sites are called in turn
+ *   closed -permits may be available-> open; the waiting sites are called, by turns of their tenants
  * </pre>
  *
  * <p>The queue starts closed if no permit is available. While it is closed, no site takes permits,
@@ -38,7 +39,7 @@ public final class SendPermitQueue {
   private final List<String> counters;
   private final SendPermits permits;
   private final ScheduledExecutorService executor;
-  private final LinkedHashSet<Entry> waiting = new LinkedHashSet<>();
+  private final FairQueue<Entry> waiting = new FairQueue<>();
   private final Map<Entry, Long> called = new LinkedHashMap<>();
   private volatile boolean closed;
   private int claims;
@@ -114,9 +115,13 @@ public final class SendPermitQueue {
       return queue.take(this, most, fresh);
     }
 
-    /** Adds the site to the queue, or updates the number of its waiting claims. */
-    public void await(int claims) {
-      queue.await(this, claims);
+    /**
+     * Adds the site to the queue, or updates the number of its waiting claims.
+     *
+     * @param next as for {@link Turns#join}
+     */
+    public void await(int claims, List<Claim> next) {
+      queue.await(this, claims, next);
     }
 
     /** Called when the site cannot use its turn, so that the next site is called. */
@@ -176,10 +181,10 @@ public final class SendPermitQueue {
     return !closed;
   }
 
-  private synchronized void await(Entry permitEntry, int most) {
+  private synchronized void await(Entry permitEntry, int most, List<Claim> next) {
     permitEntry.hasTurn = false;
     called.remove(permitEntry);
-    if (waiting.add(permitEntry)) {
+    if (Turns.join(waiting, permitEntry, next)) {
       permitEntry.sinceNanos = System.nanoTime();
       permitEntry.waits = true;
     } else {
@@ -241,7 +246,7 @@ public final class SendPermitQueue {
     called.values().removeIf(since -> now - since >= CALL_NANOS);
     ArrayDeque<Entry> next = new ArrayDeque<>();
     while (called.size() < calledMax && !waiting.isEmpty()) {
-      Entry permitEntry = waiting.removeFirst();
+      Entry permitEntry = waiting.poll();
       permitEntry.waits = false;
       permitEntry.hasTurn = true;
       claims -= permitEntry.claims;

@@ -463,7 +463,9 @@ class SmtpTransactionTest {
               plain.others(),
               0,
               new DsnParameters("HDRS", "QQ314", "SUCCESS,DELAY", "rfc822;bob@to.example"),
-              Claim.Incidents.NONE);
+              Claim.Incidents.NONE,
+              plain.flow(),
+              1);
       Outcome outcome = rig.deliver(List.of(claim)).getFirst();
       assertThat(outcome.details().orElseThrow().notifies()).isEqualTo(offered);
       assertThat(received.getFirst().mailParameters())

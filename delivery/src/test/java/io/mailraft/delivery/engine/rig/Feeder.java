@@ -151,8 +151,8 @@ public final class Feeder implements ClaimDemandListener, OutcomeSink, AutoClose
   }
 
   @Override
-  public synchronized void limitDomain(String name, String domain, int claims) {
-    recordedDemand.limitDomain(name, domain, claims);
+  public synchronized void limitDomain(String name, String domain, String sender, int claims) {
+    recordedDemand.limitDomain(name, domain, sender, claims);
     Zone zone = zone(name);
     Lane lane = lane(zone, domain);
     zone.held -= lane.limit.isEmpty() ? lane.held : 0;
@@ -162,8 +162,8 @@ public final class Feeder implements ClaimDemandListener, OutcomeSink, AutoClose
   }
 
   @Override
-  public synchronized void unlimitDomain(String name, String domain) {
-    recordedDemand.unlimitDomain(name, domain);
+  public synchronized void unlimitDomain(String name, String domain, String sender) {
+    recordedDemand.unlimitDomain(name, domain, sender);
     Zone zone = zone(name);
     Lane lane = lane(zone, domain);
     zone.held += lane.held;

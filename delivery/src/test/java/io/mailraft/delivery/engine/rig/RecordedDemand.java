@@ -20,7 +20,8 @@ public final class RecordedDemand implements ClaimDemandListener {
   }
 
   @Override
-  public synchronized void limitDomain(String zone, String domain, int claims) {
+  public synchronized void limitDomain(String zone, String name, String sender, int claims) {
+    String domain = scope(name, sender);
     if (claims < 0) {
       throw new IllegalArgumentException(domain + ": " + claims);
     }
@@ -29,7 +30,8 @@ public final class RecordedDemand implements ClaimDemandListener {
   }
 
   @Override
-  public synchronized void unlimitDomain(String zone, String domain) {
+  public synchronized void unlimitDomain(String zone, String name, String sender) {
+    String domain = scope(name, sender);
     if (limits.remove(zone + " " + domain) == null) {
       throw new IllegalStateException(domain + " is freed and was not limited");
     }
@@ -49,5 +51,9 @@ public final class RecordedDemand implements ClaimDemandListener {
   /** Returns all reports. */
   public synchronized List<String> reports() {
     return List.copyOf(reports);
+  }
+
+  private static String scope(String domain, String sender) {
+    return sender.isEmpty() ? domain : domain + " of " + sender;
   }
 }

@@ -15,7 +15,7 @@ import java.util.Optional;
 /**
  * Client of an HTTP request.
  *
- * @param user account name, or else the user that a trusted client names, encoded as in {@link
+ * @param user id of the account, or else the user that a trusted client names, encoded as in {@link
  *     MessageOwner}; empty if none
  * @param origin address of the client, or the address that a trusted client names as the origin
  * @param trusted whether the client may set X-Sending-Zone
@@ -46,7 +46,7 @@ public record ApiClient(
       check(user.get());
     }
     return new ApiClient(
-        account.map(Account::name).orElseGet(() -> MessageOwner.unverified(user.orElse(""))),
+        account.map(Account::id).orElseGet(() -> MessageOwner.unverified(user.orElse(""))),
         origin.isPresent() ? address(origin.get()) : exchange.client(),
         trust,
         exchange.tls(),

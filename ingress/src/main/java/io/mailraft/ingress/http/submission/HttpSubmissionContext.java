@@ -10,7 +10,7 @@ import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.queue.submit.MessageSubmission;
-import io.mailraft.security.account.ReservedDomains;
+import io.mailraft.security.account.Reservations;
 import io.mailraft.security.auth.AccessControl;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 public record HttpSubmissionContext(
     SubmissionContext context,
     HttpConfig listener,
-    Supplier<Optional<ReservedDomains>> reserved,
+    Supplier<Optional<Reservations>> reserved,
     HttpAcceptMetrics metrics) {
 
   /** Name of the listener in ZoneMTA for messages over HTTP. */
@@ -46,7 +46,7 @@ public record HttpSubmissionContext(
             config.http().scheduleByDate(),
             path),
         config.http(),
-        access.authenticator()::reservedDomains,
+        access.authenticator()::reservations,
         metrics);
   }
 

@@ -163,7 +163,7 @@ public final class QueueAccess {
     if (account.isPresent()
         && has(account.get(), AccessRight.READ)
         && !has(account.get(), AccessRight.OPERATE)
-        && !queue.browser(OwnerFilter.of(account.get().name())).exists(id)
+        && !queue.browser(OwnerFilter.of(account.get().id())).exists(id)
         && queue.browser().exists(id)) {
       throw lacks(account.get(), AccessRight.OPERATE);
     }
@@ -208,7 +208,7 @@ public final class QueueAccess {
     check(exchange, right);
     return exchange
         .account()
-        .map(account -> has(account, right) ? OwnerFilter.ALL : OwnerFilter.of(account.name()))
+        .map(account -> has(account, right) ? OwnerFilter.ALL : OwnerFilter.of(account.id()))
         .orElse(OwnerFilter.WITHOUT_OWNER);
   }
 

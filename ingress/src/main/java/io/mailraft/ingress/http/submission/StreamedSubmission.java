@@ -157,7 +157,7 @@ public final class StreamedSubmission implements AutoCloseable {
                   + context.limits().maxReceivedHeaders()
                   + " Received headers",
               e);
-      case SEVERAL_FROM_FIELDS, INVALID_TAGS ->
+      case SEVERAL_FROM_FIELDS, INVALID_TAGS, INVALID_PRIORITY, INVALID_LIST, NO_UNSUBSCRIBE ->
           new InputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
     };
   }

@@ -2,6 +2,8 @@ package io.mailraft.ingress.http.v1;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonToken;
+import io.mailraft.config.flow.Priority;
+import io.mailraft.config.value.ListNames;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -37,6 +40,8 @@ final class SubmissionOptionsReader implements ApiFieldReader {
   private Optional<Instant> sendAt = Optional.empty();
   private Optional<Instant> deliverBy = Optional.empty();
   private Optional<String> zone = Optional.empty();
+  private Optional<Priority> priority = Optional.empty();
+  private Optional<String> unsubscribeList = Optional.empty();
 
   /**
    * @param choosesZones whether the client may choose the zone
@@ -61,6 +66,9 @@ final class SubmissionOptionsReader implements ApiFieldReader {
       case "tags" -> tags();
       case "metadata" -> metadata();
       case "zone" -> zone();
+      case "queuePriority" -> priority = word(Priority::find, "must be high, normal or low");
+      case "unsubscribeList" ->
+          unsubscribeList = word(ListNames::find, "must have " + ListNames.FORM);
       case BatchEndpoint.DATA, "template" ->
           throw reader.invalid("only batches have this field; use POST /v1/messages/batch");
       default -> {
@@ -72,7 +80,8 @@ final class SubmissionOptionsReader implements ApiFieldReader {
 
   @Override
   public List<String> names() {
-    return List.of("sendAt", "deliverBy", "tags", "metadata", "zone");
+    return List.of(
+        "sendAt", "deliverBy", "tags", "metadata", "zone", "queuePriority", "unsubscribeList");
   }
 
   @Override
@@ -183,6 +192,18 @@ final class SubmissionOptionsReader implements ApiFieldReader {
     };
   }
 
+  private <T> Optional<T> word(Function<String, Optional<T>> parser, String problem)
+      throws IOException {
+    if (reader.isAbsent()) {
+      return Optional.empty();
+    }
+    Optional<T> value = parser.apply(reader.text().string(WORD_CHARS_MAX));
+    if (value.isEmpty()) {
+      throw reader.invalid(problem);
+    }
+    return value;
+  }
+
   private void zone() throws IOException {
     if (reader.isAbsent()) {
       return;
@@ -210,6 +231,13 @@ final class SubmissionOptionsReader implements ApiFieldReader {
     long millis =
         sendAt.filter(context.clock().instant()::isBefore).map(Instant::toEpochMilli).orElse(0L);
     return new SubmissionOptions(
-        tags, metadata, millis, deliverBy.map(Instant::toEpochMilli).orElse(0L), zone, key);
+        tags,
+        metadata,
+        millis,
+        deliverBy.map(Instant::toEpochMilli).orElse(0L),
+        zone,
+        key,
+        priority,
+        unsubscribeList);
   }
 }

@@ -10,7 +10,7 @@ import io.mailraft.queue.shard.row.Lane;
  *
  * @param node node number
  * @param epoch lease epoch of the node
- * @param lane zone and domain of the delivery
+ * @param lane lane of the delivery when it was claimed
  * @param index log index of the claim, which distinguishes it from an earlier claim of the same
  *     node under the same epoch; 0 while the claim is only proposed
  */
@@ -35,13 +35,6 @@ public record ClaimOwner(int node, long epoch, Lane lane, long index) {
    * @param others whether other nodes are left for the delivery
    */
   DeliveryRef ref(DeliveryId delivery, Others others) {
-    return DeliveryRef.newBuilder()
-        .setId(delivery.message().toByteString())
-        .setSeq(delivery.seq())
-        .setZone(lane.zone())
-        .setDomain(lane.domain())
-        .setClaim(index)
-        .setOthers(others)
-        .build();
+    return lane.ref(delivery).setClaim(index).setOthers(others).build();
   }
 }

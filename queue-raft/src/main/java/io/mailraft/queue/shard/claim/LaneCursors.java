@@ -27,7 +27,7 @@ public final class LaneCursors {
   /** Maximum memory of the cursors on any heap. A lane without a cursor needs a longer seek. */
   public static final long BYTES_MAX = 24L << 20;
 
-  /** Estimate for a cursor, without the two copies of its domain. */
+  /** Estimate for a cursor, without the two copies of its names. */
   private static final int CURSOR_BYTES = 350;
 
   /** Estimate for a requeued delivery of the longest domain. */
@@ -124,22 +124,10 @@ public final class LaneCursors {
       }
     }
 
-    /** Returns the deliveries that were read. */
-    public List<DeliveryId> found() {
-      return found.stream().map(ShardKeys::lastDelivery).toList();
-    }
-
     /** Returns whether the lane may have more deliveries. Valid after {@link #end}. */
     public boolean more() {
       return more;
     }
-  }
-
-  /** Forgets all positions, so that every lane is read from its start again. */
-  public void clear() {
-    cursors.clear();
-    bytes = 0;
-    requeuedCount = 0;
   }
 
   /**
@@ -161,7 +149,7 @@ public final class LaneCursors {
   }
 
   private static long bytes(Lane lane) {
-    return CURSOR_BYTES + 2L * lane.domain().length();
+    return CURSOR_BYTES + 2L * lane.chars();
   }
 
   /** Starts a reading of a lane. {@link #end} or {@link #cancel} must follow. */

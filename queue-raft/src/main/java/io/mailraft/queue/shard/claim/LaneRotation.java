@@ -1,105 +1,185 @@
 package io.mailraft.queue.shard.claim;
 
+import io.mailraft.config.flow.FairQueue;
+import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.shard.row.Lane;
-import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Rotation of the lanes with queued deliveries, by zone. Guarded by the lock of the {@code
+ * Order of the lanes with queued deliveries (I15). Guarded by the lock of the {@code
  * ClaimScheduler}, except {@link #any}.
  *
- * <p>Lanes that every node has limited have a separate rotation. A lane for which no node has room
- * is parked until that may have changed. So blocked lanes neither delay other lanes nor cause
- * repeated checks.
+ * <p>Lanes that compete for the same room on the nodes form a group, in which their tenants take
+ * turns: the lanes of a scope that every node has limited, or all other lanes of a zone. A limited
+ * group for which no node has room is parked until that may have changed, and so is a suspended
+ * lane. So blocked lanes neither delay other lanes nor cause repeated checks.
  */
 public final class LaneRotation {
+  /** Lanes that compete for the same room. */
+  public static final class Group {
+    private final Optional<LimitScope> scope;
+    private final FairQueue<Lane> lanes = new FairQueue<>();
 
-  /** Rotation of one zone. */
+    private Group(Optional<LimitScope> scope) {
+      this.scope = scope;
+    }
+
+    /** Returns the scope of the limit; empty for the other lanes of a zone. */
+    public Optional<LimitScope> scope() {
+      return scope;
+    }
+
+    /** Returns the lanes. Only {@link LaneRotation} adds and removes them. */
+    public FairQueue<Lane> lanes() {
+      return lanes;
+    }
+  }
+
+  /** Groups of one zone. */
   public static final class Zone {
     /** Lanes that at least one node has not limited. */
-    public final ArrayDeque<Lane> open = new ArrayDeque<>();
+    public final Group open = new Group(Optional.empty());
 
-    /** Lanes that all nodes have limited. */
-    public final ArrayDeque<Lane> limited = new ArrayDeque<>();
-
-    boolean isEmpty() {
-      return open.isEmpty() && limited.isEmpty();
-    }
+    /** Limited groups that are not parked. They take turns, too. */
+    public final SequencedSet<Group> limited = new LinkedHashSet<>();
   }
 
   private final Map<String, Zone> zones = new LinkedHashMap<>();
-  private final Set<Lane> active = new HashSet<>();
-  private final Set<Lane> parked = new HashSet<>();
-  private final Predicate<Lane> isLimited;
+  private final Map<LimitScope, Group> limited = new HashMap<>();
+  private final Map<Lane, Group> groups = new HashMap<>();
+  private final Set<Lane> suspended = new HashSet<>();
+  private final Function<Lane, Optional<LimitScope>> limitOf;
+  private final ToIntFunction<Flow> weights;
 
-  /**
-   * Whether any lane is in the rotation. If not, there is nothing to plan and no need to wake the
-   * planning thread.
-   */
+  /** Whether any lane is not parked. If not, there is no need to wake the planning thread. */
   private volatile boolean any;
 
   /**
-   * @param isLimited returns whether all nodes that can claim have limited a lane
+   * @param limitOf returns the scope in which all nodes that can claim have limited a lane
    */
-  public LaneRotation(Predicate<Lane> isLimited) {
-    this.isLimited = isLimited;
+  public LaneRotation(Function<Lane, Optional<LimitScope>> limitOf, ToIntFunction<Flow> weights) {
+    this.limitOf = limitOf;
+    this.weights = weights;
   }
 
-  /** Adds a lane to the rotation, unless it is in it already. */
+  /** Adds a lane to its group, unless it is in one already. */
   public void enter(Lane lane) {
-    if (active.add(lane)) {
-      parked.remove(lane);
-      any = true;
-      Zone zone = zones.computeIfAbsent(lane.zone(), name -> new Zone());
-      (isLimited.test(lane) ? zone.limited : zone.open).add(lane);
+    if (groups.containsKey(lane) || suspended.contains(lane)) {
+      return;
+    }
+    Zone zone = zone(lane.zone());
+    Optional<LimitScope> scope = limitOf.apply(lane);
+    Group group =
+        scope.isEmpty() ? zone.open : limited.computeIfAbsent(scope.get(), _ -> new Group(scope));
+    group.lanes.add(lane, lane.flow(), weights.applyAsInt(lane.flow()));
+    groups.put(lane, group);
+    scope.ifPresent(this::unpark);
+    any = true;
+  }
+
+  private Zone zone(String name) {
+    return zones.computeIfAbsent(name, _ -> new Zone());
+  }
+
+  /** Counts the claims of a lane's turn, and moves the lane behind the others of its tenant. */
+  public void onTurn(Group group, Lane lane, int claims) {
+    group.lanes.onSent(lane.flow(), weights.applyAsInt(lane.flow()), claims);
+    group.lanes.moveLast(lane);
+  }
+
+  /** Removes a lane that has no queued deliveries left. */
+  public void leave(Lane lane) {
+    Group group = groups.remove(lane);
+    if (group != null && group.lanes.remove(lane) && group.lanes.isEmpty()) {
+      group.scope.ifPresent(limited::remove);
+      park(group);
     }
   }
 
-  /** Called when a lane that was removed from the rotation has no queued deliveries left. */
-  public void leave(Lane lane) {
-    active.remove(lane);
-    any = !active.isEmpty();
+  /** Moves a lane to another group if the limits have changed. Returns whether it was moved. */
+  public boolean regroup(Group group, Lane lane) {
+    boolean moves = !limitOf.apply(lane).equals(group.scope);
+    if (moves) {
+      leave(lane);
+      enter(lane);
+    }
+    return moves;
+  }
+
+  /** Takes a lane out of its group until {@link #resumeAll}. */
+  public void suspend(Lane lane) {
+    leave(lane);
+    suspended.add(lane);
+  }
+
+  /** Returns all suspended lanes to their groups, because a suspension has ended. */
+  public void resumeAll() {
+    List<Lane> resumed = List.copyOf(suspended);
+    suspended.clear();
+    resumed.forEach(this::enter);
+  }
+
+  /** Called when no node has room for a limited group. */
+  public void park(Group group) {
+    group.scope.ifPresent(scope -> zone(scope.zone()).limited.remove(group));
+    any =
+        zones.values().stream()
+            .anyMatch(zone -> !zone.open.lanes.isEmpty() || !zone.limited.isEmpty());
   }
 
   /**
-   * Called when a lane that was removed from the rotation has queued deliveries, but no node has
-   * room for them.
+   * Returns the groups of a scope and of its domain to the rotation, because a node may have room
+   * for them.
    */
-  public void park(Lane lane) {
-    leave(lane);
-    parked.add(lane);
-  }
-
-  /** Returns a parked lane to the rotation, because a node may have room for it. */
-  public void unpark(Lane lane) {
-    if (!parked.isEmpty() && parked.remove(lane)) {
-      enter(lane);
+  public void unpark(LimitScope scope) {
+    if (!limited.isEmpty()) {
+      unpark(limited.get(scope));
+      unpark(limited.get(scope.withoutSender()));
     }
   }
 
-  /** Returns all parked lanes to the rotation, because the nodes or their requests changed. */
+  private void unpark(@Nullable Group group) {
+    if (group != null) {
+      zone(group.scope.orElseThrow().zone()).limited.add(group);
+      any = true;
+    }
+  }
+
+  /** Returns all parked groups to the rotation, because the nodes or their requests changed. */
   public void unparkAll() {
-    if (!parked.isEmpty()) {
-      List.copyOf(parked).forEach(this::unpark);
-    }
+    limited.values().forEach(this::unpark);
   }
 
-  /** Returns whether the lane is parked, or any lane of its zone is in the rotation. */
+  /**
+   * Returns whether a new delivery of a lane would overtake other mail if it were claimed at once.
+   */
   public boolean waits(Lane lane) {
     Zone zone = zones.get(lane.zone());
-    return (zone != null && !zone.isEmpty()) || parked.contains(lane);
+    return zone != null
+        && (!zone.open.lanes.isEmpty()
+            || !zone.limited.isEmpty()
+            || groups.containsKey(lane)
+            || suspended.contains(lane)
+            || (!limited.isEmpty()
+                && limitOf.apply(lane).filter(limited::containsKey).isPresent()));
   }
 
   public Map<String, Zone> zones() {
     return zones;
   }
 
-  /** Returns whether any lane is in the rotation. Any thread can call this method. */
+  /** Returns whether any lane is not parked. Any thread can call this method. */
   public boolean any() {
     return any;
   }

@@ -11,9 +11,9 @@ import java.util.Optional;
  * Claims of one node, as seen by the leader of a shard: its session, the claims that it requests,
  * and the claims that it holds. Guarded by the lock of the {@code ClaimScheduler}.
  *
- * <p>Claims and proposed claims are counted by lane, under any epoch. Claims of limited lanes do
- * not count towards the maximum of their zone. Otherwise mail that cannot be sent at the moment
- * would block mail that can.
+ * <p>Claims and proposed claims are counted under any epoch. Each counts for one limit: that of its
+ * sender, its domain or its zone. Claims of limited lanes do not count towards the maximum of their
+ * zone. Otherwise mail that cannot be sent at the moment would block mail that can.
  */
 public final class NodeClaims {
   public Optional<ClaimSession> session = Optional.empty();
@@ -21,8 +21,12 @@ public final class NodeClaims {
   public long epoch;
 
   private Map<String, Integer> wanted = Map.of();
-  private final Map<Lane, Integer> limits = new HashMap<>();
-  private final Map<Lane, Integer> held = new HashMap<>();
+  private final Map<LimitScope, Integer> limits = new HashMap<>();
+
+  /** Number of claims by scope. That of a domain is without the claims of senders with a limit. */
+  private final Map<LimitScope, Integer> held = new HashMap<>();
+
+  private int senderLimits;
 
   /** Number of claims by zone, without limited lanes. */
   private final Map<String, Integer> unlimited = new HashMap<>();
@@ -48,24 +52,38 @@ public final class NodeClaims {
   /** Updates the limits of lanes. */
   public void updateLimits(List<DomainLimit> changes) {
     for (DomainLimit change : changes) {
-      Lane lane = new Lane(change.getZone(), change.getDomain());
+      LimitScope scope = LimitScope.of(change);
       if (change.getFree()) {
-        if (limits.remove(lane) != null) {
-          unlimited.merge(lane.zone(), held(lane), Integer::sum);
-        }
-      } else if (limits.put(lane, change.getClaims()) == null) {
-        unlimited.merge(lane.zone(), -held(lane), Integer::sum);
+        free(scope);
+      } else if (limits.put(scope, change.getClaims()) == null) {
+        senderLimits += scope.sender().isEmpty() ? 0 : 1;
+        addAbove(scope, -held(scope));
       }
     }
   }
 
-  public void clearLimits() {
-    limits.keySet().forEach(lane -> unlimited.merge(lane.zone(), held(lane), Integer::sum));
-    limits.clear();
+  private void free(LimitScope scope) {
+    if (limits.remove(scope) != null) {
+      senderLimits -= scope.sender().isEmpty() ? 0 : 1;
+      addAbove(scope, held(scope));
+    }
   }
 
-  public boolean isLimited(Lane lane) {
-    return !limits.isEmpty() && limits.containsKey(lane);
+  public void clearLimits() {
+    List.copyOf(limits.keySet()).forEach(this::free);
+  }
+
+  /**
+   * Returns the scope whose limit applies to a lane; empty if only the maximum of its zone does.
+   */
+  public Optional<LimitScope> limitOf(Lane lane) {
+    if (limits.isEmpty()) {
+      return Optional.empty();
+    }
+    if (senderLimits > 0 && limits.containsKey(LimitScope.ofSender(lane))) {
+      return Optional.of(LimitScope.ofSender(lane));
+    }
+    return Optional.of(LimitScope.ofDomain(lane)).filter(limits::containsKey);
   }
 
   public boolean hasNoLimits() {
@@ -79,26 +97,38 @@ public final class NodeClaims {
 
   /** Returns how many more claims of a lane the node has room for. */
   public int room(Lane lane) {
-    Integer limit = limits.isEmpty() ? null : limits.get(lane);
-    if (limit == null) {
+    Optional<LimitScope> scope = limitOf(lane);
+    if (scope.isEmpty()) {
       return room(lane.zone());
     }
     // A limit can be left over from a time before the zone was suspended or moved to other nodes.
-    return takes(lane.zone()) ? limit - held(lane) : 0;
+    return takes(lane.zone()) ? limits.getOrDefault(scope.get(), 0) - held(scope.get()) : 0;
   }
 
   /** Changes the number of claims that the node holds in a lane. */
   public void addClaims(Lane lane, int change) {
-    int now = held.merge(lane, change, Integer::sum);
-    if (now == 0) {
-      held.remove(lane);
+    add(LimitScope.ofSender(lane), change);
+  }
+
+  private void add(LimitScope scope, int change) {
+    if (held.merge(scope, change, Integer::sum) == 0) {
+      held.remove(scope);
     }
-    if (!isLimited(lane)) {
-      unlimited.merge(lane.zone(), change, Integer::sum);
+    if (!limits.containsKey(scope)) {
+      addAbove(scope, change);
     }
   }
 
-  private int held(Lane lane) {
-    return held.getOrDefault(lane, 0);
+  /** Counts claims of a sender for its domain, and those of a domain for its zone. */
+  private void addAbove(LimitScope scope, int change) {
+    if (scope.sender().isEmpty()) {
+      unlimited.merge(scope.zone(), change, Integer::sum);
+    } else {
+      add(scope.withoutSender(), change);
+    }
+  }
+
+  private int held(LimitScope scope) {
+    return held.getOrDefault(scope, 0);
   }
 }

@@ -128,8 +128,8 @@ public final class Reassignments {
   /** Waiting deliveries, the earliest deadline first. */
   private final LinkedHashMap<DeliveryId, Reassignment> waiting = new LinkedHashMap<>();
 
-  private final Map<Integer, LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>>> byNode =
-      new HashMap<>();
+  private final Map<Integer, LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>>>
+      byNode = new HashMap<>();
 
   /** A node that has handed deliveries of a zone over. */
   private record Origin(int node, String zone) {}
@@ -221,7 +221,7 @@ public final class Reassignments {
     waiting.put(delivery, reassignment);
     byNode
         .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
-        .computeIfAbsent(lane, key -> new LinkedHashMap<>())
+        .computeIfAbsent(LimitScope.ofSender(lane), key -> new LinkedHashMap<>())
         .put(delivery, reassignment);
     any = true;
     return true;
@@ -302,12 +302,13 @@ public final class Reassignments {
     Reassignment reassignment = waiting.remove(delivery);
     if (reassignment != null) {
       reassignment.handedOverBy().ifPresent(from -> countHandover(from, reassignment.lane(), -1));
-      LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes =
+      LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes =
           byNode.get(reassignment.node());
       if (lanes != null) {
-        LinkedHashMap<DeliveryId, Reassignment> deliveries = lanes.get(reassignment.lane());
+        LinkedHashMap<DeliveryId, Reassignment> deliveries =
+            lanes.get(LimitScope.ofSender(reassignment.lane()));
         if (deliveries != null && deliveries.remove(delivery) != null && deliveries.isEmpty()) {
-          lanes.remove(reassignment.lane());
+          lanes.remove(LimitScope.ofSender(reassignment.lane()));
         }
         if (lanes.isEmpty()) {
           byNode.remove(reassignment.node());
@@ -326,8 +327,8 @@ public final class Reassignments {
    * Called when a node may have room for a lane. The waiting deliveries of the lane are checked
    * first.
    */
-  public void moveToFront(int node, Lane lane) {
-    LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.get(node);
+  public void moveToFront(int node, LimitScope lane) {
+    LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.get(node);
     LinkedHashMap<DeliveryId, Reassignment> deliveries = lanes == null ? null : lanes.get(lane);
     if (lanes != null && deliveries != null) {
       lanes.putFirst(lane, deliveries);
@@ -347,14 +348,15 @@ public final class Reassignments {
 
   private boolean assign(int node, Predicate<Reassignment> claim) {
     int misses = 0;
-    for (LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.get(node);
+    for (LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes =
+            byNode.get(node);
         lanes != null && misses < Math.min(MISSES_MAX, lanes.size());
         lanes = byNode.get(node)) {
-      Map.Entry<Lane, LinkedHashMap<DeliveryId, Reassignment>> first =
+      Map.Entry<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> first =
           lanes.entrySet().iterator().next();
-      Lane lane = first.getKey();
+      LimitScope lane = first.getKey();
       LinkedHashMap<DeliveryId, Reassignment> deliveries = first.getValue();
-      if (nodes.room(node, lane) <= 0) {
+      if (nodes.room(node, deliveries.firstEntry().getValue().lane()) <= 0) {
         misses++;
         lanes.putLast(lane, deliveries);
       } else {
@@ -396,7 +398,8 @@ public final class Reassignments {
     }
     for (int node : List.copyOf(byNode.keySet())) {
       if (!nodes.mayClaim(node)) {
-        LinkedHashMap<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.remove(node);
+        LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes =
+            byNode.remove(node);
         if (lanes != null) {
           lanes.values().forEach(deliveries -> expired.addAll(deliveries.values()));
         }

@@ -2,6 +2,7 @@ package io.mailraft.queue.shard.row;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.NotificationRef;
+import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.store.Table;
 import io.mailraft.queue.store.Table.Removal;
@@ -25,10 +26,10 @@ import java.util.List;
  *                                                                     if a message has several
  * delivery               id, seq                  StoredDelivery      open deliveries, and ended
  *                                                                     ones with a timeline
- * ready                  zone 0 domain 0 id, seq  since               queued deliveries, oldest
+ * ready                  lane 0 id, seq           since               queued deliveries, oldest
  *                                                                     message first
  * claim                  id, seq                  StoredClaim         claimed deliveries
- * due                    millis, id, seq          zone 0 domain, 0,   deferred deliveries by the
+ * due                    millis, id, seq          lane 0              deferred deliveries by the
  *                                                 since               time of their next attempt
  * ended-message          id                       StoredMessage       ended messages; only the
  *                                                                     time of the end after their
@@ -59,15 +60,15 @@ import java.util.List;
  *                                                                     claim ends
  * poison                 id, seq                  -                   deliveries that are held as
  *                                                                     poison
- * counter                zone 0 domain            StoredCounter       open deliveries by state
+ * counter                lane                     StoredCounter       open deliveries by state
  * fence                  node number              StoredFence         lease epochs
  * idempotency-key        hash                     stem, fingerprint   idempotency keys
  * idempotency-expiry     millis, hash             -                   idempotency keys by the time
  *                                                                     of their message
  * </pre>
  *
- * <p>{@code since} is the time since which a delivery waits for an attempt. It is only set if the
- * message was to be sent later.
+ * <p>{@code lane} is zone 0 domain 0 flow. {@code since} is the time since which a delivery waits
+ * for an attempt. It is only set if the message was to be sent later.
  */
 public final class ShardKeys {
   public static final Table MESSAGE = new Table("message", Removal.ONCE, false);
@@ -164,13 +165,28 @@ public final class ShardKeys {
   }
 
   public static byte[] lane(Lane lane) {
-    return (lane.zone() + '\0' + lane.domain()).getBytes(StandardCharsets.UTF_8);
+    return (lane.zone() + '\0' + lane.domain() + '\0' + lane.flow().text())
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   public static Lane lane(byte[] row) {
     String text = new String(row, StandardCharsets.UTF_8);
     int zero = text.indexOf('\0');
-    return new Lane(text.substring(0, zero), text.substring(zero + 1));
+    int second = text.indexOf('\0', zero + 1);
+    return new Lane(
+        text.substring(0, zero),
+        text.substring(zero + 1, second),
+        Flow.parse(text.substring(second + 1)));
+  }
+
+  /** Returns the first key of a domain in {@link #COUNTER}. */
+  public static byte[] domainFirst(String zone, String domain) {
+    return zoneFirst(zone + '\0' + domain);
+  }
+
+  /** Returns the exclusive end of the keys of a domain in {@link #COUNTER}. */
+  public static byte[] domainEnd(String zone, String domain) {
+    return zoneEnd(zone + '\0' + domain);
   }
 
   /** Returns the first key of a lane in {@link #READY}. */
@@ -245,12 +261,12 @@ public final class ShardKeys {
     return end == value.length ? 0 : ByteBuffer.wrap(value).getLong(end + 1);
   }
 
-  /** Returns the number of bytes before the second NUL. Zones and domains contain no NUL. */
+  /** Returns the number of bytes before the third NUL. Zones, domains and flows contain no NUL. */
   private static int dueLaneBytes(byte[] value) {
     int zeros = 0;
     for (int i = 0; i < value.length; i++) {
       zeros += value[i] == 0 ? 1 : 0;
-      if (zeros == 2) {
+      if (zeros == 3) {
         return i;
       }
     }

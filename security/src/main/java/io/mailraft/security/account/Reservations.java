@@ -5,13 +5,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Sender domains that accounts of the cluster have. Other accounts cannot use them.
+ * Sender domains and zones that accounts of the cluster have. Other accounts cannot use them.
  *
  * @param patterns domains of all accounts
+ * @param zones zones that accounts have as their own
  */
-public record ReservedDomains(Set<DomainPattern> patterns) {
-  /** No domain is reserved. */
-  public static final ReservedDomains NONE = new ReservedDomains(Set.of());
+public record Reservations(Set<DomainPattern> patterns, Set<String> zones) {
+  /** Nothing is reserved. */
+  public static final Reservations NONE = new Reservations(Set.of(), Set.of());
 
   /**
    * Returns whether one of the patterns matches a domain.

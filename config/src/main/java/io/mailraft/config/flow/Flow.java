@@ -1,0 +1,43 @@
+package io.mailraft.config.flow;
+
+/** Mail of one sender with one priority. */
+public record Flow(Sender sender, Priority priority) implements Comparable<Flow> {
+  /** Flow of mail of which nothing is known. */
+  public static final Flow DEFAULT = new Flow(Sender.NONE, Priority.NORMAL);
+
+  private static final String LETTERS = "hnl";
+
+  /**
+   * Parses the result of {@link #text}.
+   *
+   * @throws IllegalArgumentException if the text has another form
+   */
+  public static Flow parse(String text) {
+    if (text.isEmpty()) {
+      return DEFAULT;
+    }
+    int priority = LETTERS.indexOf(text.charAt(0));
+    if (priority < 0) {
+      throw new IllegalArgumentException("unknown priority of the flow " + text);
+    }
+    return new Flow(Sender.parse(text.substring(1)), Priority.values()[priority]);
+  }
+
+  /** Returns the stored form; empty for {@link #DEFAULT}. */
+  public String text() {
+    return equals(DEFAULT)
+        ? ""
+        : switch (priority) {
+              case HIGH -> 'h';
+              case NORMAL -> 'n';
+              case LOW -> 'l';
+            }
+            + sender.text();
+  }
+
+  /** Keeps hash tables fast if a sender chooses names with the same hash. */
+  @Override
+  public int compareTo(Flow other) {
+    return text().compareTo(other.text());
+  }
+}

@@ -1,0 +1,24 @@
+package io.mailraft.config.value;
+
+/**
+ * Ids of accounts. Everything that belongs to an account is stored under its id, so a later account
+ * with the same name inherits nothing.
+ *
+ * <p>The id of an account of the cluster is its name, a colon and a random text, like {@code
+ * shop:7kq2m4xw9d}. Other accounts are managed outside of the cluster, and their id is their name.
+ * No name has a colon.
+ */
+public final class AccountIds {
+  private AccountIds() {}
+
+  /** Returns the id of an account of the cluster. */
+  public static String of(String name, String random) {
+    return name + ':' + random;
+  }
+
+  /** Returns the name in an id. */
+  public static String name(String id) {
+    int colon = id.indexOf(':');
+    return colon < 0 ? id : id.substring(0, colon);
+  }
+}

@@ -1,0 +1,32 @@
+package io.mailraft.config.value;
+
+import java.util.Optional;
+
+/** Names of the lists from which recipients can unsubscribe. */
+public final class ListNames {
+  /** Maximum length of a name. */
+  public static final int CHARS_MAX = 64;
+
+  /** Description of valid names, for error messages. */
+  public static final String FORM =
+      "1 to " + CHARS_MAX + " letters, digits, dots, hyphens or underscores";
+
+  private ListNames() {}
+
+  /** Returns a name in lower case; empty if it does not have the {@link #FORM}. */
+  public static Optional<String> find(String text) {
+    String name = AsciiCase.lower(text);
+    boolean valid =
+        !name.isEmpty()
+            && name.length() <= CHARS_MAX
+            && name.chars()
+                .allMatch(
+                    c ->
+                        (c >= 'a' && c <= 'z')
+                            || (c >= '0' && c <= '9')
+                            || c == '.'
+                            || c == '-'
+                            || c == '_');
+    return valid ? Optional.of(name) : Optional.empty();
+  }
+}

@@ -1,0 +1,107 @@
+package io.mailraft.ingress.submission;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.KeptField;
+import io.mailraft.config.flow.Priority;
+import io.mailraft.config.value.AccountIds;
+import io.mailraft.config.value.ListNames;
+import io.mailraft.ingress.submission.InvalidContentException.Fault;
+import io.mailraft.mail.header.ParsedHeaders;
+import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.queue.model.Flows;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.shard.row.StoredTexts;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * Priority, list and kept header fields of a message, from its request, its header section, hooks
+ * and its account.
+ */
+final class QueueInstructions {
+  private static final int KEPT_CHARS_MAX = 500;
+
+  private final SubmissionRules rules;
+  private final ParsedHeaders headers;
+  private final Priority priority;
+
+  /** Whether a hook has set the priority, so that no quota applies. */
+  private final boolean byHook;
+
+  private final Optional<String> list;
+
+  /**
+   * @throws InvalidContentException if the priority or the list cannot be used
+   */
+  QueueInstructions(
+      SubmissionRules rules,
+      SubmissionOptions options,
+      ParsedHeaders headers,
+      HookDecision decision,
+      ClientInfo client)
+      throws InvalidContentException {
+    this.rules = rules;
+    this.headers = headers;
+    Optional<Priority> named = parsed(headers.priority(), Priority::find, Fault.INVALID_PRIORITY);
+    this.priority =
+        decision
+            .priority()
+            .or(options::priority)
+            .or(() -> named)
+            .orElse(client.rights().limits().policy().priority());
+    this.byHook = decision.priority().isPresent();
+    Optional<String> namedList =
+        parsed(headers.unsubscribeList(), ListNames::find, Fault.INVALID_LIST);
+    this.list = options.unsubscribeList().or(() -> namedList);
+    if (list.isPresent() && !hasOwnUnsubscribe() && !rules.offersUnsubscribe()) {
+      throw new InvalidContentException(Fault.NO_UNSUBSCRIBE);
+    }
+  }
+
+  private static <T> Optional<T> parsed(
+      Optional<String> value, Function<String, Optional<T>> parser, Fault fault)
+      throws InvalidContentException {
+    Optional<T> result = value.flatMap(parser);
+    if (value.isPresent() && result.isEmpty()) {
+      throw new InvalidContentException(fault);
+    }
+    return result;
+  }
+
+  private boolean hasOwnUnsubscribe() {
+    return !headers.values("list-unsubscribe").isEmpty();
+  }
+
+  /**
+   * Returns the complete envelope. Charges the quota for the priority high, so it is called only
+   * immediately before the commit.
+   *
+   * @param envelope has its user
+   */
+  Envelope complete(Envelope envelope, int recipients) {
+    Envelope.Builder result = envelope.toBuilder();
+    Optional<String> owner = MessageOwner.of(envelope);
+    Optional<String> lowered =
+        priority == Priority.HIGH && !byHook
+            ? owner.flatMap(id -> rules.chargeHighPriority(AccountIds.name(id), recipients))
+            : Optional.empty();
+    lowered.ifPresent(reason -> result.addNotes("priority normal instead of high: " + reason));
+    if (lowered.isEmpty() && priority != Priority.NORMAL) {
+      result.setPriority(Flows.stored(priority));
+    }
+    list.ifPresent(name -> result.setUnsubscribeList(name).setOwnUnsubscribe(hasOwnUnsubscribe()));
+    Set<String> kept = rules.keptFields(owner);
+    if (!kept.isEmpty()) {
+      new TreeMap<>(headers.values(kept))
+          .forEach(
+              (name, value) ->
+                  result.addKeptFields(
+                      KeptField.newBuilder()
+                          .setName(name)
+                          .setValue(StoredTexts.shortened(value, KEPT_CHARS_MAX))));
+    }
+    return result.build();
+  }
+}

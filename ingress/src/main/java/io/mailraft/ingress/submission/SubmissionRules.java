@@ -1,0 +1,39 @@
+package io.mailraft.ingress.submission;
+
+import java.util.Optional;
+import java.util.Set;
+
+/** Settings and state of the cluster that decide what is stored with a message. Thread-safe. */
+public interface SubmissionRules {
+  /** Rules for reports and for messages of the node itself. */
+  SubmissionRules NONE =
+      new SubmissionRules() {
+        @Override
+        public Optional<String> chargeHighPriority(String account, int recipients) {
+          return Optional.empty();
+        }
+
+        @Override
+        public Set<String> keptFields(Optional<String> accountId) {
+          return Set.of();
+        }
+
+        @Override
+        public boolean offersUnsubscribe() {
+          return false;
+        }
+      };
+
+  /** See {@link io.mailraft.queue.Queue#chargeHighPriority}. */
+  Optional<String> chargeHighPriority(String account, int recipients);
+
+  /**
+   * Returns the names of the header fields that webhooks ask for, in lower case.
+   *
+   * @param accountId owner of the message
+   */
+  Set<String> keptFields(Optional<String> accountId);
+
+  /** Returns whether recipients can unsubscribe from lists. */
+  boolean offersUnsubscribe();
+}

@@ -1,0 +1,56 @@
+package io.mailraft.security.account;
+
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.config.flow.Priority;
+import java.util.Optional;
+
+/**
+ * Settings of the operator for the mail of an account.
+ *
+ * @param weight part of the sends relative to other busy accounts, 1 to {@link #WEIGHT_MAX}
+ * @param priority priority of messages that name none
+ * @param ownZone zone of all mail, which is reserved for the accounts that have it
+ * @param returnPathDomain domain of signed return paths, instead of {@code reports.domain}
+ * @param keepComplaints whether the account is forbidden to delete suppressions for complaints and
+ *     unsubscriptions
+ */
+public record SendingPolicy(
+    int weight,
+    Priority priority,
+    Optional<String> ownZone,
+    Optional<String> returnPathDomain,
+    boolean keepComplaints) {
+  /** Largest weight. */
+  public static final int WEIGHT_MAX = 1000;
+
+  /** Policy of accounts without settings, and of mail without an account. */
+  public static final SendingPolicy DEFAULT =
+      new SendingPolicy(1, Priority.NORMAL, Optional.empty(), Optional.empty(), false);
+
+  /**
+   * Returns the policy of a stored account.
+   *
+   * @throws IllegalArgumentException if the priority is unknown
+   */
+  static SendingPolicy of(AccountInfo info) {
+    return new SendingPolicy(
+            Math.clamp(info.getWeight(), 1, WEIGHT_MAX),
+            Priority.NORMAL,
+            given(info.getOwnZone()),
+            given(info.getReturnPathDomain()),
+            info.getKeepComplaints())
+        .withPriority(info.getPriority());
+  }
+
+  private static Optional<String> given(String text) {
+    return Optional.of(text).filter(value -> !value.isEmpty());
+  }
+
+  /** Returns this policy with another priority, unless its name is empty. */
+  SendingPolicy withPriority(String name) {
+    return name.isEmpty()
+        ? this
+        : new SendingPolicy(
+            weight, Priority.parse(name), ownZone, returnPathDomain, keepComplaints);
+  }
+}
