@@ -98,7 +98,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
       throw new IllegalArgumentException(
           "the cluster document has no zone "
               + zone
-              + "; add it first with \"mailraft apply\", or remove the own zone with --own-zone ''");
+              + "; add it first with \"mailraft config apply\", or remove the own zone with --own-zone ''");
     }
   }
 

@@ -78,7 +78,13 @@ public final class AdminModule {
         new RecipientProbe(context.node(), probes, delivery, queue, context.router());
     HeloNames heloNames = new HeloNames(context.node(), context.helo(), queue.entries());
     this.domainCheck =
-        DomainCheck.of(delivery.dns(), queue, context.router(), heloNames, security.dkimKeys());
+        DomainCheck.of(
+            delivery.dns(),
+            queue,
+            context.router(),
+            heloNames,
+            security.dkimKeys(),
+            policy.access().authenticator()::accounts);
     this.domainMonitor =
         new DomainMonitor(domainCheck, heloNames, queue, context.clock(), context.metrics());
     this.clusterNotices = new ClusterNotices(version, queue);

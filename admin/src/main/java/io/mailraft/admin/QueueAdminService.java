@@ -55,7 +55,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   /** Creates the service of a node. */
   public QueueAdminService(Queue queue, InstantSource clock) {
     this.queue = queue;
-    this.views = new QueueViews(queue.browser(), queue.scans());
+    this.views = new QueueViews(queue);
     this.operations = queue.selectionOperations();
     this.clock = clock;
   }

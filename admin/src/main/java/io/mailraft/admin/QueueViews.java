@@ -1,10 +1,13 @@
 package io.mailraft.admin;
 
 import io.mailraft.api.admin.QueueRow;
+import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
+import io.mailraft.queue.Queue;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.query.QueueBrowser;
+import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.selection.QueueRows;
 import io.mailraft.queue.selection.QueueScans;
 import io.mailraft.queue.selection.QueueTally;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Views of the queue by zone, domain, site, source and account. The counts of zones and domains are
@@ -32,10 +36,12 @@ final class QueueViews {
 
   private final QueueBrowser browser;
   private final QueueScans scans;
+  private final Supplier<WaitEstimates> estimates;
 
-  QueueViews(QueueBrowser browser, QueueScans scans) {
-    this.browser = browser;
-    this.scans = scans;
+  QueueViews(Queue queue) {
+    this.browser = queue.browser();
+    this.scans = queue.scans();
+    this.estimates = queue::estimates;
   }
 
   /** Exact counts of the largest rows, and the number of all rows. */
@@ -102,6 +108,15 @@ final class QueueViews {
       response.setRowCount(groups.size());
     }
     if (request.hasSelection()) {
+      Selection selection = request.getSelection();
+      if (selection.getTagsCount() == 1
+          && selection.toBuilder().clearTags().build().equals(Selection.getDefaultInstance())) {
+        estimates
+            .get()
+            .ofTag(selection.getTags(0))
+            .end()
+            .ifPresent(end -> response.setEndMillis(end.toEpochMilli()));
+      }
       tally.ifPresent(
           counted -> response.setTotal(QueueRows.of("", counted.total("", Optional.empty()))));
       return response.build();

@@ -5,6 +5,7 @@ import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.ResumeResponse;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.SuspendResponse;
+import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.Rate;
@@ -142,6 +143,7 @@ final class SuspensionRpcs {
         .setZone(action.zone())
         .setSite(action.site())
         .setSource(action.source())
+        .setSender(action.sender().map(Sender::describe).orElse(""))
         .setCategory(action.rule().when().id())
         .setReply(action.reply())
         .setRate(action.rate().map(Rate::toString).orElse(""))

@@ -116,7 +116,7 @@ class QueueViewsTest {
   private static void check(Queue queue, int messages, int recipients) throws Exception {
     fill(queue, messages, recipients);
     long all = (long) messages * recipients;
-    QueueViews views = new QueueViews(queue.browser(), queue.scans());
+    QueueViews views = new QueueViews(queue);
     SummarizeQueueResponse domains = view(views, by("domain").setLimit(10));
     assertThat(domains.getTotal().getQueued()).isEqualTo(all);
     assertThat(domains.getRowsCount()).isEqualTo(10);
@@ -144,7 +144,7 @@ class QueueViewsTest {
   void views_of_zones_and_domains_are_exact_and_fast(@TempDir Path directory) throws Exception {
     try (Queue queue = LoneQueue.start(directory)) {
       check(queue, 40, 500);
-      QueueViews views = new QueueViews(queue.browser(), queue.scans());
+      QueueViews views = new QueueViews(queue);
       assertThatThrownBy(() -> views.summarize(by("size").build()))
           .hasMessage("by: unknown value 'size'; expected zone, domain, site, source, account");
       assertThatThrownBy(() -> views.summarize(by("zone").setState("delivered").build()))
@@ -158,7 +158,7 @@ class QueueViewsTest {
   void mail_that_arrives_after_a_scan_of_an_empty_queue_is_not_missed(@TempDir Path directory)
       throws Exception {
     try (Queue queue = LoneQueue.start(directory)) {
-      QueueViews views = new QueueViews(queue.browser(), queue.scans());
+      QueueViews views = new QueueViews(queue);
       assertThat(counted(views, by("account")).getRowsCount()).isZero();
       submit(queue, 1, 5);
       SummarizeQueueResponse view = views.summarize(by("account").build());

@@ -53,6 +53,7 @@ import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.query.ReadMeter;
+import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.auth.NodeAdmission;
 import io.mailraft.queue.raft.auth.PeerCertificates;
@@ -472,6 +473,17 @@ public final class Queue implements MessageSubmission, AutoCloseable {
    */
   public Optional<String> chargeHighPriority(String account, int recipients) {
     return quotaClient.takeHighPriority(account, recipients);
+  }
+
+  /** Returns estimates of waiting times for one request, about the messages of a filter. */
+  public WaitEstimates estimates(OwnerFilter filter, ReadMeter meter) {
+    return new WaitEstimates(
+        browser(filter, meter), history(filter, meter), this::weight, clock.instant());
+  }
+
+  /** Returns estimates of waiting times for one request of an operator. */
+  public WaitEstimates estimates() {
+    return new WaitEstimates(browser(), history(), this::weight, clock.instant());
   }
 
   /** Sets the source of the weights of accounts, by their ids. It must not block. */

@@ -7,6 +7,7 @@ import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.Queue;
 import io.mailraft.router.Router;
+import io.mailraft.security.account.Account;
 import io.mailraft.security.dkim.DkimKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Check of a sender domain against the published requirements of large receivers. Thread-safe.
@@ -52,7 +54,12 @@ public final class DomainCheck {
    * @param heloNames names in EHLO of the nodes
    */
   public static DomainCheck of(
-      DnsResolver dns, Queue queue, Supplier<Router> router, HeloNames heloNames, DkimKeys keys) {
+      DnsResolver dns,
+      Queue queue,
+      Supplier<Router> router,
+      HeloNames heloNames,
+      DkimKeys keys,
+      Supplier<Stream<Account>> accounts) {
     return new DomainCheck(
         () -> new ResolverLookups(dns),
         domain ->
@@ -66,7 +73,12 @@ public final class DomainCheck {
                                 queue.cluster(),
                                 SystemSource.defaults(),
                                 heloNames.node(),
-                                heloNames::of)
+                                heloNames::of,
+                                accounts
+                                    .get()
+                                    .map(Account::limits)
+                                    .filter(limits -> limits.policy().ownZone().isPresent())
+                                    .toList())
                             .of(domain))
                 .orElse(List.of()),
         domain -> ExpectedDkimRecord.of(keys, domain));

@@ -11,6 +11,7 @@ import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
+import io.mailraft.security.account.AccountLimits;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Lookup of the sources that may carry mail of a domain: those of all zones that the routing rules
@@ -32,6 +34,7 @@ import java.util.stream.Collectors;
  * @param defaultSources addresses that this node uses if {@code node.addresses} is not set
  * @param self name of this node
  * @param heloNames returns the name in EHLO of a node
+ * @param accounts limits of the accounts that have their own zone
  */
 record SenderSources(
     Map<String, ZoneConfig> zones,
@@ -39,7 +42,8 @@ record SenderSources(
     ClusterState cluster,
     List<InetAddress> defaultSources,
     String self,
-    UnaryOperator<String> heloNames) {
+    UnaryOperator<String> heloNames,
+    List<AccountLimits> accounts) {
   /** Returns the sources, each pair of public address and HELO name once. */
   List<SenderSource> of(String domain) {
     List<SenderSource> sources = new ArrayList<>();
@@ -126,11 +130,22 @@ record SenderSources(
 
   /** Returns the zones that mail of a domain can get, whatever its recipients and headers are. */
   private List<ZoneConfig> zonesOf(String domain) {
+    Set<String> own = ownZones(accounts.stream().filter(account -> account.namesDomain(domain)));
+    if (!own.isEmpty()) {
+      return zones.values().stream().filter(zone -> own.contains(zone.name())).toList();
+    }
+    Set<String> closed = ownZones(accounts.stream());
+    Predicate<String> open = zone -> zone.equals(Router.DEFAULT_ZONE) || !closed.contains(zone);
     ZoneDecision decision =
         router
             .route(
                 new RoutingInput(
-                    RoutingHeaders.NONE, "unlisted.sender@" + domain, Optional.empty(), false))
+                    RoutingHeaders.NONE,
+                    "unlisted.sender@" + domain,
+                    Optional.empty(),
+                    false,
+                    Optional.empty(),
+                    open))
             .decide("example.invalid");
     boolean dedicated =
         decision.rule() == RoutingRule.SENDER_DOMAINS || decision.rule() == RoutingRule.SENDERS;
@@ -151,6 +166,10 @@ record SenderSources(
         found.add(zone);
       }
     }
-    return found;
+    return found.stream().filter(zone -> open.test(zone.name())).toList();
+  }
+
+  private static Set<String> ownZones(Stream<AccountLimits> of) {
+    return of.flatMap(account -> account.policy().ownZone().stream()).collect(Collectors.toSet());
   }
 }

@@ -21,6 +21,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
@@ -28,6 +29,7 @@ import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.shard.IncidentTable;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -119,6 +121,7 @@ public final class WhyRpc {
     await(explanations);
     Map<Integer, Attempt> attempts = lastAttempts(id);
     StoredIncidents incidents = queue.incidents(id);
+    WaitEstimates estimates = queue.estimates();
     explanations.forEach(
         explanation ->
             response.addDeliveries(
@@ -126,9 +129,26 @@ public final class WhyRpc {
                         explanation.row(),
                         attempts.getOrDefault(
                             explanation.row().seq(), Attempt.getDefaultInstance()))
+                    .mergeFrom(turn(explanation, estimates))
                     .addAllReasons(reasons(explanation))
                     .addAllReasons(incidents(explanation.row(), incidents))));
     return response.setMore(rows.size() > DELIVERIES_MAX).build();
+  }
+
+  /** Returns priority, position and estimated time. Mail that no node can take has no estimate. */
+  private static WaitingDelivery turn(Explanation explanation, WaitEstimates estimates) {
+    WaitingDelivery.Builder turn =
+        WaitingDelivery.newBuilder()
+            .setPriority(Flows.priority(explanation.row().delivery().getPriority()).text());
+    if (!explanation.nodes().isEmpty()) {
+      estimates
+          .of(explanation.row())
+          .ifPresent(
+              estimate ->
+                  turn.setAhead(estimate.ahead())
+                      .setEstimatedMillis(estimate.time().map(Instant::toEpochMilli).orElse(0L)));
+    }
+    return turn.build();
   }
 
   /** Returns what the crashes and stalls of a message mean for one of its deliveries. */
@@ -286,7 +306,7 @@ public final class WhyRpc {
     return reason(
         "",
         "queued",
-        "%d deliveries for %s are queued in zone %s; the oldest is sent first"
+        "%d deliveries for %s are queued in zone %s; accounts take turns, and higher priorities go first"
             .formatted(queue.domain(zone, domain).queued(), domain, zone));
   }
 
@@ -372,6 +392,7 @@ public final class WhyRpc {
         .setSeq(row.seq())
         .setZone(row.delivery().getZone())
         .setDomain(row.delivery().getDomain())
+        .setSender(row.delivery().getSender())
         .setClaimed(row.claimed())
         .build();
   }

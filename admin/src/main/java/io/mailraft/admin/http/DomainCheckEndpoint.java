@@ -16,6 +16,7 @@ import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.policy.json.Json;
+import io.mailraft.queue.model.QueueException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -30,10 +31,12 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
+  private final SubmissionEndpoints shared;
   private final DomainCheck check;
   private final RequestLimiter limiter = new RequestLimiter(CONCURRENT_MAX);
 
-  private DomainCheckEndpoint(DomainCheck check) {
+  private DomainCheckEndpoint(SubmissionEndpoints shared, DomainCheck check) {
+    this.shared = shared;
     this.check = check;
   }
 
@@ -44,11 +47,11 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
         .get("/v1/domains/{domain}/check")
         .build(
             shared.service(
-                AccessRight.READ, new DomainCheckEndpoint(check), ProblemDetails.FORMAT));
+                AccessRight.READ, new DomainCheckEndpoint(shared, check), ProblemDetails.FORMAT));
   }
 
   @Override
-  public void serve(HttpCall exchange) throws IOException {
+  public void serve(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
     String text = exchange.path("domain");
     String domain =
@@ -59,6 +62,14 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
                     new InputException(
                         Fault.INVALID_PARAMETER,
                         InputException.quoted(text) + " is not a domain such as example.com"));
+    // The findings name the DKIM keys and the source addresses of the domain.
+    if (!shared.access().readsAll(exchange)
+        && shared.context().rights(exchange).problem(domain).isPresent()) {
+      throw new ApiException(
+          HttpStatus.FORBIDDEN,
+          "Forbidden",
+          "a client without the role read can check only domains from which it can send");
+    }
     List<Finding> findings = limited(exchange.clientName(), domain);
     exchange.json(
         HttpStatus.OK,

@@ -14,6 +14,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.admin.console.ConsoleFiles;
+import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MetricsConfig;
 import io.mailraft.config.value.Cidr;
@@ -33,6 +34,7 @@ import io.mailraft.ingress.http.connection.ReadTurns;
 import io.mailraft.ingress.http.connection.SharedResponse;
 import io.mailraft.ingress.http.connection.UnreadTimeout;
 import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
@@ -142,7 +144,9 @@ final class HttpListener {
     server
         .service(ALIVE, (context, request) -> liveness(health.stall()))
         .service(READY, (context, request) -> readiness(context, health))
-        .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS));
+        .service(
+            SCRAPE,
+            new SharedResponse(metrics::scrape, METRICS).decorate(HttpListener::checkReadsMetrics));
     if (!metricsOnly) {
       new ConsoleFiles().register(server);
     }
@@ -183,7 +187,9 @@ final class HttpListener {
     // text.
     server.decorator(
         exceptConsole(new LocalHostGuard(config.names(), accountsOnly ? health : Set.of())));
-    Set<String> publicPaths = accountsOnly ? health : Set.of(ALIVE, READY, SCRAPE);
+    // Customers on the allow list must not see the totals of all accounts.
+    boolean scrapeNeedsAccount = accountsOnly || config.auth().required();
+    Set<String> publicPaths = scrapeNeedsAccount ? health : Set.of(ALIVE, READY, SCRAPE);
     security
         .authenticator()
         .ifPresent(
@@ -194,6 +200,15 @@ final class HttpListener {
     server.decorator(this::checkAllowList);
     server.decorator(new OriginCheck(config.names()));
     server.decorator(new OpenResponseLimit());
+  }
+
+  /** The metrics cover the mail of all accounts. */
+  private static HttpResponse checkReadsMetrics(
+      HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
+    return Account.of(context).filter(account -> !account.has(AccessRight.READ)).isPresent()
+        ? JsonErrorHandler.respond(
+            context.path(), HttpStatus.FORBIDDEN, "the metrics require the role read")
+        : delegate.serve(context, request);
   }
 
   /** Returns a check that does not apply to the files of the web console: they contain no data. */

@@ -401,7 +401,9 @@ final class ProblemFinder {
         continue;
       }
       boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
-      String target = paused ? "source " + action.source() : "mail";
+      String target =
+          (paused ? "source " + action.source() : "mail")
+              + action.sender().map(sender -> " from " + sender.describe()).orElse("");
       problems.add(
           problem(
                   paused ? WARNING : INFO,

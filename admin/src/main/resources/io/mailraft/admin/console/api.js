@@ -32,6 +32,7 @@ export const paths = {
   messages: (parameters) => "/v1/messages" + search(parameters),
   message: (id) => "/v1/messages/" + encodeURIComponent(id),
   messageEvents: (id, parameters) => "/v1/messages/" + encodeURIComponent(id) + "/events" + search(parameters),
+  estimate: (tag) => "/v1/estimate" + search({ tag }),
   why: (id) => admin(["messages", id, "why"]),
   messageOperations: (id) => admin(["messages", id, "operations"]),
   domainCheck: (domain) => "/v1/domains/" + encodeURIComponent(domain) + "/check",

@@ -11,6 +11,7 @@ export const OPERATIONS = {
   hold: ["Hold", "Deliveries are not attempted until they are released."],
   release: ["Release", "Held deliveries are attempted again."],
   move: ["Move", "Deliveries continue in another zone, from its addresses."],
+  prioritize: ["Prioritize", "Deliveries get another priority in the queue."],
   bounce: ["Bounce", "Deliveries end, and their senders get a notification."],
   cancel: ["Cancel", "Deliveries end. Their senders get no notification, unless you choose it."],
 };
@@ -74,13 +75,15 @@ export function OperationDialog({ kind, selection, onClose }) {
   const { zones } = useContext(Cluster);
   const [text, explanation] = OPERATIONS[kind];
   const [operation, setOperation] = useState();
-  const [fields, setFields] = useState({ reason: "", text: "", notify: false, zone: otherZone(zones, selection) });
+  const [fields, setFields] = useState({ reason: "", text: "", notify: false, priority: "low", zone: otherZone(zones, selection) });
   const { running, error, run } = useAction();
   const change = (name) => (value) => setFields((last) => ({ ...last, [name]: value }));
   const submit = async () => {
     const request = { operation: kind, selection, reason: fields.reason };
     if (kind === "move") {
       request.zone = fields.zone;
+    } else if (kind === "prioritize") {
+      request.priority = fields.priority;
     } else if (kind === "bounce") {
       request.text = fields.text;
     } else if (kind === "cancel") {
@@ -97,6 +100,8 @@ export function OperationDialog({ kind, selection, onClose }) {
       <${Conditions} selection=${selection} />
       ${kind === "move" &&
       html`<${Choice} label="New zone" value=${fields.zone} options=${zones.map((zone) => zone.name)} onChange=${change("zone")} />`}
+      ${kind === "prioritize" &&
+      html`<${Choice} label="New priority" value=${fields.priority} options=${["high", "normal", "low"]} onChange=${change("priority")} />`}
       ${kind === "bounce" &&
       html`<${Field} label="Text for the senders" value=${fields.text} onInput=${change("text")} required maxlength="500" />`}
       ${kind === "cancel" &&

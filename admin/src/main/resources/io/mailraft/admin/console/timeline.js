@@ -15,6 +15,7 @@ const TITLES = {
   cancelled: () => "Cancelled",
   rescheduled: () => "Rescheduled",
   rerouted: (event) => html`Moved to the zone ${event.zone}`,
+  prioritized: (event) => `Priority changed to ${event.priority}`,
   notified: (event) => html`Sender notified: ${event.about}`,
   complained: () => "Marked as spam by the recipient",
   "bounce-reported": () => "Bounce reported after the delivery",

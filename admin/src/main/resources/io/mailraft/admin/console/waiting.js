@@ -24,7 +24,7 @@ const PHASES = {
   source: ["Waits for the node that owns its source address", "nodes"],
   "another node": ["Waits for another node", "nodes"],
   "no leader": ["Waits for the election of a leader", "nodes"],
-  queued: ["Older deliveries go first", "site"],
+  queued: ["Waits for its turn", "site"],
   claimed: ["In delivery"],
   routing: ["DNS lookup in progress"],
   connecting: ["The connection is being opened", "site"],
@@ -48,6 +48,11 @@ export function WaitingPanel({ id, delivery, alone, onDone }) {
       <h2 id="waiting">${title}${delivery.nextMillis > 0 && html` <${Time} at=${delivery.nextMillis} />`}</h2>
       ${!alone && html`<p><${Text} value=${delivery.recipient} /></p>`}
       ${reason.phase !== "retry time" && html`<p><${Text} value=${reason.detail} /></p>`}
+      ${delivery.ahead !== undefined &&
+      html`<p>
+        Priority ${delivery.priority}. Deliveries ahead: about ${number(delivery.ahead)}.
+        ${delivery.estimatedMillis > 0 && html` Estimated attempt: <${Time} at=${delivery.estimatedMillis} />.`}
+      </p>`}
       ${delivery.reply && html`<p>${words(delivery.category)} <${Text} class="reply" value=${delivery.reply} /></p>`}
       <p class="actions">
         ${remedies.map((remedy) => html`<${Remedy} kind=${remedy} id=${id} delivery=${delivery} onDone=${onDone} />`)}

@@ -54,7 +54,8 @@ class SenderSourcesTest {
             new ClusterState(1, Map.of("n1", node), new ClusterDocument(1, ZONES, "", 0)),
             List.of(InetAddress.ofLiteral("192.0.2.99")),
             "n1",
-            Map.of("n1", "mail.example.com")::get)
+            Map.of("n1", "mail.example.com")::get,
+            List.of())
         .of(domain).stream()
             .map(
                 source ->

@@ -62,7 +62,7 @@ receivers:
     tls: require
 quotas:
   accounts:
-    default: { messages: 1000/hour, recipients: 2000/hour }
+    default: { messages: 1000/hour, recipients: 2000/hour, highPriority: 100/minute }
     ann: { unlimited: true }
   senderDomains:
     default: { messages: 1000/hour, recipients: 2000/hour }

@@ -7,6 +7,7 @@ import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.reach.ConnectionCheck;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.reach.TestConnection;
+import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.MxResolver;
 import io.mailraft.delivery.route.Route;
@@ -766,7 +767,13 @@ final class ZoneConnections {
       long nowNanos,
       PendingOutcomes outcomes) {
     SiteSource siteSource = pooled.siteSource();
-    pooled.mailRefusal = refusal.filter(SmtpReply::slows);
+    // A refusal that names its sender must not defer the mail of other senders.
+    pooled.mailRefusal =
+        refusal
+            .filter(SmtpReply::slows)
+            .filter(
+                reply ->
+                    pooled.connection().classify(reply).scope() != Classification.Scope.SENDER);
     if (!pooled.proven && !pooled.gone) {
       pooled.proven = true;
       siteSource.site().proven++;
@@ -775,7 +782,7 @@ final class ZoneConnections {
       siteSource.health().works();
       siteSource.refusedSenders.clear();
       siteSource.window().succeeded(siteSource.connected, nowNanos);
-    } else if (refusal.get().slows()
+    } else if (pooled.mailRefusal.isPresent()
         && siteSource.window().failed(siteSource.connected - 1, nowNanos)
         && !mayConcernSender(siteSource, sender)) {
       siteSource.window().restart();

@@ -714,8 +714,7 @@ public final class SmtpTransaction<R extends Recipient>
    * sender.
    */
   private boolean mayConcernSite(SmtpReply reply) {
-    Classification.Scope scope = connection.classify(reply).scope();
-    return scope != Classification.Scope.DELIVERY && scope != Classification.Scope.SENDER;
+    return connection.classify(reply).scope().mayConcernSite();
   }
 
   private void learnRecipients(SmtpReply reply, int most) {

@@ -50,7 +50,7 @@ public record SenderRights(
    * @param domain empty for an invalid domain, which receivers could read as a reserved one
    * @throws QueueException if the node has not read the accounts yet
    */
-  Optional<String> problem(String domain) throws QueueException {
+  public Optional<String> problem(String domain) throws QueueException {
     if (limits.anyDomain() || limits.namesDomain(domain)) {
       return Optional.empty();
     }
@@ -85,6 +85,15 @@ public record SenderRights(
     Set<String> owned = reservedNow().zones();
     return zone ->
         !owned.contains(zone) || limits.namesZone(zone) || zone.equals(Router.DEFAULT_ZONE);
+  }
+
+  /**
+   * Returns a test of whether a zone is open, and also within the limits of the account.
+   *
+   * @throws QueueException if the node has not read the accounts yet
+   */
+  public Predicate<String> usableZones() throws QueueException {
+    return openZones().and(limits::allowsZone);
   }
 
   private Reservations reservedNow() throws QueueException {

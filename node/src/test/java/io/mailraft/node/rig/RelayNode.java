@@ -59,6 +59,18 @@ public final class RelayNode implements AutoCloseable {
    * @param settings further settings, with the zones
    */
   public RelayNode(Path directory, String secondListener, String settings) throws Exception {
+    this(
+        directory,
+        "auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]",
+        secondListener,
+        settings);
+  }
+
+  /**
+   * @param httpListener further keys of the HTTP listener, separated by commas
+   */
+  RelayNode(Path directory, String httpListener, String secondListener, String settings)
+      throws Exception {
     Path data = directory.resolve("data");
     Path file =
         Files.writeString(
@@ -66,12 +78,13 @@ public final class RelayNode implements AutoCloseable {
             """
     cluster: { peers: { n1: "127.0.0.1:%d" } }
     admin: { listen: "127.0.0.1:%d" }
-    http: { listen: "127.0.0.1:%d", auth: { required: false, anyDomain: false }, anonymous: [send, read, operate] }
+    http: { listen: "127.0.0.1:%d", HTTP }
     smtp:
       - { name: first, listen: "127.0.0.1:%d", hostname: relay.example.com, auth: { required: false } }
       - { name: second, listen: "127.0.0.1:%d", hostname: relay.example.com,
     """
                     .formatted(ports.toArray())
+                    .replace("HTTP", httpListener)
                 + "      %s }\nnode: { dataDir: \"%s\" }\ndns: { servers: [\"127.0.0.1:9\"] }\n"
                     .formatted(secondListener, data)
                 + settings);

@@ -128,6 +128,9 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
                   + delivery.getZone()
                   + ": "
                   + delivery.getState()
+                  + (delivery.getPriority().equals("normal")
+                      ? ""
+                      : ", priority " + delivery.getPriority())
                   + (delivery.getAttempts() > 0 ? ", " + attempts(delivery.getAttempts()) : "")));
       for (WaitReason reason : delivery.getReasonsList()) {
         out.println(
@@ -142,6 +145,16 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
                     + (reason.getForMillis() > 0
                         ? ", for " + duration(reason.getForMillis())
                         : "")));
+      }
+      if (delivery.hasAhead()) {
+        out.println(
+            "  deliveries ahead: about %,d".formatted(delivery.getAhead())
+                + (delivery.getEstimatedMillis() == 0
+                    ? ""
+                    : "; attempt at about %s, in %s"
+                        .formatted(
+                            ConsoleText.time(delivery.getEstimatedMillis()),
+                            duration(delivery.getEstimatedMillis() - why.getNowMillis()))));
       }
       if (!delivery.getReply().isEmpty()) {
         out.println(ConsoleText.printable("  last reply: " + delivery.getReply()));

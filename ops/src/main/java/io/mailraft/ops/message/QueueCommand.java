@@ -28,6 +28,7 @@ import picocli.CommandLine.Option;
     description = {
       "Shows how many deliveries wait, for how long, and why: one row for each recipient domain,"
           + " zone, site, source or account. The columns are ages in minutes, as in qshape.",
+      "With --tag as the only filter, it also estimates when the last queued delivery is attempted.",
       "Exit status: 0; 1 if nothing waits, 2 if the command line is wrong, 3 if the node cannot be"
           + " reached."
     })
@@ -81,6 +82,12 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
         out -> {
           if (view.getRowsCount() > 0) {
             print(view, out);
+            if (view.getEndMillis() > 0) {
+              out.println(
+                  "The queued mail with this tag ends at about "
+                      + ConsoleText.time(view.getEndMillis())
+                      + ".");
+            }
             if (counting) {
               out.println(
                   "Ages and reasons are still being counted; repeat the command in a moment.");

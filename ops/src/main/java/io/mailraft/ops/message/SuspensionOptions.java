@@ -75,6 +75,12 @@ public final class SuspensionOptions {
   /** Describes what an automatic action does. */
   public static String effect(AutomaticAction action) {
     String zone = action.getZone().isEmpty() ? "" : " for zone " + action.getZone();
+    if (!action.getSender().isEmpty()) {
+      return "mail from "
+          + action.getSender()
+          + ": "
+          + effect(action.toBuilder().clearSender().build());
+    }
     if (!action.getRate().isEmpty()) {
       return "reduced to " + action.getRate() + zone;
     }

@@ -267,11 +267,16 @@ public final class QueueBrowser {
     return new ListedDelivery(row.id().message(), row.id().seq(), row.delivery(), row.claimed());
   }
 
-  /** Returns exact delivery counts of all zones that have open deliveries. */
+  /**
+   * Returns exact counts of the caller's deliveries in all zones that have open ones. With a
+   * filter, the counters of all lanes are read.
+   */
   public Map<String, DeliveryCounts> zones() {
     Map<String, DeliveryCounts> sum = new TreeMap<>();
     for (Shard shard : replicas.shards()) {
-      shard.zones().forEach((zone, counts) -> sum.merge(zone, counts, DeliveryCounts::plus));
+      Map<String, DeliveryCounts> zones =
+          filter.all() ? shard.zones() : rows(shard).zonesOf(filter.owner().orElse(""));
+      zones.forEach((zone, counts) -> sum.merge(zone, counts, DeliveryCounts::plus));
     }
     return sum;
   }
@@ -366,6 +371,21 @@ public final class QueueBrowser {
 
   private ShardReader rows(Shard shard) {
     return new ShardReader(view(shard.number()));
+  }
+
+  /** Returns the part of a domain's queued deliveries that one shard has, above 0 and at most 1. */
+  double shareOfShard(int number, Lane lane) {
+    if (replicas.shards().size() == 1) {
+      return 1;
+    }
+    long all = 0;
+    long own = 0;
+    for (Shard shard : replicas.shards()) {
+      long queued = shard.domain(lane.zone(), lane.domain()).queued();
+      all += queued;
+      own += shard.number() == number ? queued : 0;
+    }
+    return own == 0 ? 1 : (double) own / all;
   }
 
   /** Returns the rows of a shard, for one call. */

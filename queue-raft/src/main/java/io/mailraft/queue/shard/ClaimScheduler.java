@@ -320,6 +320,8 @@ final class ClaimScheduler implements ShardEvents {
         for (LaneRotation.Zone zone : List.copyOf(rotation.zones().values())) {
           left -= planLimited(zone, left, plans);
           left -= planOpen(zone, left, plans);
+          // Open lanes may have moved to limited groups.
+          left -= planLimited(zone, left, plans);
         }
       } catch (RuntimeException e) {
         plans.values().forEach(plan -> releaseProposals(plan.build()));

@@ -327,6 +327,24 @@ public final class ShardReader {
     last.forEach(visitor);
   }
 
+  /**
+   * Returns the numbers of the open deliveries of an account by zone.
+   *
+   * @param account its id; empty for mail without an account
+   */
+  public Map<String, DeliveryCounts> zonesOf(String account) {
+    Map<String, DeliveryCounts> zones = new HashMap<>();
+    forEachLane(
+        ShardKeys.FIRST,
+        ShardKeys.end(),
+        (lane, row) -> {
+          if (lane.flow().sender().account().equals(account)) {
+            zones.merge(lane.zone(), countsOf(row), DeliveryCounts::plus);
+          }
+        });
+    return zones;
+  }
+
   /** Visits the lanes with open deliveries between two keys of {@link ShardKeys#COUNTER}. */
   void forEachLane(byte[] from, byte[] to, BiConsumer<Lane, StoredCounter> visitor) {
     byte[][] next = {from};

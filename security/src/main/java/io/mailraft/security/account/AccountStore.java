@@ -9,6 +9,7 @@ import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
+import io.mailraft.config.flow.FairQueue;
 import io.mailraft.config.flow.Priority;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.value.AccountIds;
@@ -347,8 +348,8 @@ public final class AccountStore {
       }
       checked.addZones(zone);
     }
-    if (requested.getWeight() < 0 || requested.getWeight() > SendingPolicy.WEIGHT_MAX) {
-      throw invalid("invalid weight; expected 1 to " + SendingPolicy.WEIGHT_MAX);
+    if (requested.getWeight() < 0 || requested.getWeight() > FairQueue.WEIGHT_MAX) {
+      throw invalid("invalid weight; expected 1 to " + FairQueue.WEIGHT_MAX);
     }
     return checked
         .setWeight(Math.max(1, requested.getWeight()))

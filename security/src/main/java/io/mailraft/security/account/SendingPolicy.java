@@ -1,13 +1,15 @@
 package io.mailraft.security.account;
 
 import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.config.flow.FairQueue;
 import io.mailraft.config.flow.Priority;
 import java.util.Optional;
 
 /**
  * Settings of the operator for the mail of an account.
  *
- * @param weight part of the sends relative to other busy accounts, 1 to {@link #WEIGHT_MAX}
+ * @param weight part of the sends relative to other busy accounts, 1 to {@link
+ *     FairQueue#WEIGHT_MAX}
  * @param priority priority of messages that name none
  * @param ownZone zone of all mail, which is reserved for the accounts that have it
  * @param returnPathDomain domain of signed return paths, instead of {@code reports.domain}
@@ -20,8 +22,6 @@ public record SendingPolicy(
     Optional<String> ownZone,
     Optional<String> returnPathDomain,
     boolean keepComplaints) {
-  /** Largest weight. */
-  public static final int WEIGHT_MAX = 1000;
 
   /** Policy of accounts without settings, and of mail without an account. */
   public static final SendingPolicy DEFAULT =
@@ -34,7 +34,7 @@ public record SendingPolicy(
    */
   static SendingPolicy of(AccountInfo info) {
     return new SendingPolicy(
-            Math.clamp(info.getWeight(), 1, WEIGHT_MAX),
+            Math.clamp(info.getWeight(), 1, FairQueue.WEIGHT_MAX),
             Priority.NORMAL,
             given(info.getOwnZone()),
             given(info.getReturnPathDomain()),

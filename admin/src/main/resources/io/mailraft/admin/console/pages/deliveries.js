@@ -1,6 +1,7 @@
 // Deliveries that match the filters in the address, and operations on all of them.
 import { useEffect, useState } from "preact/hooks";
 import { paths, post } from "../api.js";
+import { useCall } from "../live.js";
 import { OperationButtons } from "../operations.js";
 import { link } from "../router.js";
 import { FilterBar, selectionOf } from "../selection.js";
@@ -37,6 +38,7 @@ export function Deliveries({ route }) {
     <${FilterBar} query=${route.query} />
     <${OperationButtons} selection=${selection} onDone=${reload} />
     <${Problem} error=${error} />
+    ${selection.tags?.length === 1 && html`<${TagEnd} key=${selection.tags[0]} tag=${selection.tags[0]} />`}
     ${deliveries.length > 0 && html`<${DeliveryTable} deliveries=${deliveries} />`}
     ${deliveries.length === 0 && !error && (loading || next ? "" : html`<${Empty}>No delivery matches.<//>`)}
     <p>
@@ -44,6 +46,11 @@ export function Deliveries({ route }) {
       ${loading && html` <span class="muted" role="status">Loading…</span>`}
     </p>
   `;
+}
+
+function TagEnd({ tag }) {
+  const end = useCall(paths.estimate(tag)).data?.estimatedEnd;
+  return end ? html`<p role="status">Estimated end of the queued mail with the tag <${Text} value=${tag} />: <${Time} at=${end} /></p>` : null;
 }
 
 const DeliveryTable = ({ deliveries }) => html`

@@ -85,9 +85,9 @@ const Actions = ({ items, onDone }) => html`
     <tbody>
       ${items.map(
         (item) => html`
-          <tr key=${[item.site, item.source, item.zone, item.action, item.category].join()}>
+          <tr key=${[item.site, item.source, item.zone, item.action, item.category, item.sender].join()}>
             <th>${item.site ? html`<a href=${link(["sites", item.site])}><${Text} value=${item.site} /></a>` : "all"}</th>
-            <td>${(ACTIONS[item.action] ?? (() => item.action))(item)}</td>
+            <td>${(ACTIONS[item.action] ?? (() => item.action))(item)}${item.sender && html`, only for <${Text} value=${item.sender} />`}</td>
             <td>${item.zone || "all"}</td>
             <td class="reason"><${Text} class="reply" value=${item.reply} /></td>
             <td><${Time} at=${item.sinceMillis} /></td>

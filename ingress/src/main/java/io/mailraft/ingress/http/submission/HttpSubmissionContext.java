@@ -56,7 +56,7 @@ public record HttpSubmissionContext(
   }
 
   /** Returns the rights of the client of a request. */
-  SenderRights rights(HttpCall exchange) {
+  public SenderRights rights(HttpCall exchange) {
     return exchange
         .account()
         .map(account -> SenderRights.of(account, reserved))

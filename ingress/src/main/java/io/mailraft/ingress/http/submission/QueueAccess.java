@@ -1,21 +1,28 @@
 package io.mailraft.ingress.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
+import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.replica.ReplicaFreshness;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.security.account.Account;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +37,9 @@ import java.util.function.BooleanSupplier;
  * http.anonymous}, for messages without an owner.
  */
 public final class QueueAccess {
+  private static final int FREE_RETRIES = 3;
+  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(15);
+
   private final Queue queue;
   private final HttpConfig listener;
   private final BooleanSupplier accounts;
@@ -79,9 +89,73 @@ public final class QueueAccess {
     return queue.freshness();
   }
 
-  /** Returns the counters of all zones that have open deliveries. Every client may read them. */
-  public Map<String, DeliveryCounts> zones() {
-    return queue.zones();
+  /**
+   * Returns the counters of the zones with open deliveries. They cover only the messages that the
+   * client may read.
+   */
+  public Map<String, DeliveryCounts> zones(HttpCall exchange) throws ApiException {
+    if (readsAll(exchange)) {
+      return queue.zones();
+    }
+    try (LongReads.Read read = beginRead(exchange)) {
+      return browser(exchange, read).zones();
+    }
+  }
+
+  /** Returns whether the client may know about the mail of all owners. */
+  public boolean readsAll(HttpCall exchange) {
+    return exchange
+        .account()
+        .map(account -> has(account, AccessRight.READ))
+        .orElseGet(() -> !accounts.getAsBoolean());
+  }
+
+  /** Returns estimates of waiting times for the messages that the client may read. */
+  public WaitEstimates estimates(HttpCall exchange, LongReads.Read read) throws ApiException {
+    return queue.estimates(filter(exchange, AccessRight.READ), read);
+  }
+
+  /**
+   * Checks that a client may retry deliveries now. Receivers hold frequent attempts against the
+   * source address, which other accounts share. So an account without the right {@code operate} can
+   * shorten only the first intervals of the retry schedule freely.
+   *
+   * @param seq number of one delivery; 0 for all
+   * @throws ApiException if a deferred delivery was attempted too often and too recently
+   */
+  public void checkRetry(HttpCall exchange, MessageId id, int seq, Instant now)
+      throws ApiException {
+    if (exchange.account().filter(account -> !has(account, AccessRight.OPERATE)).isEmpty()) {
+      return;
+    }
+    long lastMillis = 0;
+    try (LongReads.Read read = beginRead(exchange)) {
+      QueueBrowser own = operable(exchange, read);
+      int limit = seq > 0 ? 1 : QueueBrowser.PAGE_MAX;
+      List<ListedDelivery> page = own.deliveries(id, Math.max(1, seq), limit);
+      while (!page.isEmpty()) {
+        for (ListedDelivery listed : page) {
+          StoredDelivery row = listed.delivery();
+          if (row.getState() == DeliveryState.DELIVERY_DEFERRED
+              && row.getAttempts() > FREE_RETRIES) {
+            lastMillis = Math.max(lastMillis, row.getLastMillis());
+          }
+        }
+        page =
+            seq > 0 || page.size() < limit
+                ? List.of()
+                : own.deliveries(id, page.getLast().seq() + 1, limit);
+      }
+    }
+    Duration wait = Duration.between(now, Instant.ofEpochMilli(lastMillis).plus(RETRY_INTERVAL));
+    if (wait.isPositive()) {
+      throw new ApiException(
+          HttpStatus.TOO_MANY_REQUESTS,
+          "TooManyRetries",
+          "after %d attempts, an account can retry a delivery only %d minutes after the last one; the retry schedule continues"
+              .formatted(FREE_RETRIES + 1, RETRY_INTERVAL.toMinutes()),
+          Optional.of(wait));
+    }
   }
 
   /**

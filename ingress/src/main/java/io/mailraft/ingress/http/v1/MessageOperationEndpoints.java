@@ -80,6 +80,7 @@ public final class MessageOperationEndpoints {
   void retry(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
     MessageId id = find(exchange);
+    access.checkRetry(exchange, id, 0, context.clock().instant());
     // A delivery that is being sent already needs no change.
     Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
     access

@@ -47,7 +47,7 @@ public final class MessageSubmitter {
     return new MessageSubmitter(
         context,
         spools,
-        (reader, client) -> new SubmissionOptionsReader(reader, context, client.trusted(), zones));
+        (reader, client) -> new SubmissionOptionsReader(reader, context, client, zones));
   }
 
   /**

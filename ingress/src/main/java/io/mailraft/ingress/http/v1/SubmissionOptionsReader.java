@@ -4,11 +4,14 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.flow.Priority;
 import io.mailraft.config.value.ListNames;
+import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.QueueIOException;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.policy.json.Json;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -33,7 +36,7 @@ final class SubmissionOptionsReader implements ApiFieldReader {
 
   private final JsonReader reader;
   private final HttpSubmissionContext context;
-  private final boolean choosesZones;
+  private final ApiClient client;
   private final Supplier<Set<String>> zones;
   private final List<String> tags = new ArrayList<>();
   private String metadata = "";
@@ -44,17 +47,16 @@ final class SubmissionOptionsReader implements ApiFieldReader {
   private Optional<String> unsubscribeList = Optional.empty();
 
   /**
-   * @param choosesZones whether the client may choose the zone
    * @param zones returns the names of all zones
    */
   SubmissionOptionsReader(
       JsonReader reader,
       HttpSubmissionContext context,
-      boolean choosesZones,
+      ApiClient client,
       Supplier<Set<String>> zones) {
     this.reader = reader;
     this.context = context;
-    this.choosesZones = choosesZones;
+    this.client = client;
     this.zones = zones;
   }
 
@@ -209,13 +211,22 @@ final class SubmissionOptionsReader implements ApiFieldReader {
       return;
     }
     String name = reader.text().string(WORD_CHARS_MAX).strip().toLowerCase(Locale.ROOT);
-    if (!choosesZones) {
+    if (!client.trusted()) {
       throw reader.invalid("this client may not choose the zone; see http.trustRouting");
     }
-    if (!zones.get().contains(name)) {
+    if (!zones.get().contains(name) || !isOpen(name)) {
       throw reader.invalid("unknown zone " + InputException.quoted(name));
     }
     zone = Optional.of(name);
+  }
+
+  /** The error must not reveal the zones of other accounts. */
+  private boolean isOpen(String name) throws IOException {
+    try {
+      return client.rights().openZones().test(name);
+    } catch (QueueException e) {
+      throw new QueueIOException(e);
+    }
   }
 
   @Override

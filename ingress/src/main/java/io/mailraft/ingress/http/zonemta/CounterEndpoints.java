@@ -1,11 +1,13 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.policy.json.Json;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.EmailAddresses;
 import java.io.IOException;
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls for counters: GET /counter/zone/{zone}, /counter/domain/{domain}, /queue/{zone} and /zones.
- * The counters are in memory and exact at the log position that this node has applied.
+ * The counters cover the mail that the client may read, and are exact at the log position that this
+ * node has applied.
  */
 final class CounterEndpoints {
   private final QueueAccess access;
@@ -30,12 +33,12 @@ final class CounterEndpoints {
     this.clock = clock;
   }
 
-  void zone(HttpCall exchange) throws IOException {
-    counter(exchange, zone(zones.requireKnown(exchange.path("zone"))));
+  void zone(HttpCall exchange) throws IOException, QueueException {
+    counter(exchange, zone(exchange, zones.requireKnown(exchange, exchange.path("zone"))));
   }
 
-  private DeliveryCounts zone(String zone) {
-    return zones.counts().getOrDefault(zone, DeliveryCounts.ZERO);
+  private DeliveryCounts zone(HttpCall exchange, String zone) throws ApiException {
+    return access.zones(exchange).getOrDefault(zone, DeliveryCounts.ZERO);
   }
 
   void domain(HttpCall exchange) throws IOException {
@@ -59,12 +62,12 @@ final class CounterEndpoints {
   }
 
   /** GET /queue/{zone}, an older ZoneMTA call: counters of a zone and its domains. */
-  void queue(HttpCall exchange) throws IOException {
-    String zone = zones.requireKnown(exchange.path("zone"));
+  void queue(HttpCall exchange) throws IOException, QueueException {
+    String zone = zones.requireKnown(exchange, exchange.path("zone"));
     int limit = PageParameters.limit(exchange);
     String after = exchange.query("start").orElse("");
     Map<String, DeliveryCounts> domains = access.domains(exchange, zone, after, limit);
-    DeliveryCounts counts = zone(zone);
+    DeliveryCounts counts = zone(exchange, zone);
     List<DomainQueue> rows = new ArrayList<>();
     domains.forEach(
         (domain, its) -> rows.add(new DomainQueue(domain, active(its), its.deferred())));
@@ -79,13 +82,13 @@ final class CounterEndpoints {
                 rows.size() == limit ? rows.getLast().domain() : null)));
   }
 
-  void zones(HttpCall exchange) throws IOException {
-    Map<String, DeliveryCounts> deliveryCounts = zones.counts();
+  void zones(HttpCall exchange) throws IOException, QueueException {
     List<ZoneCounter> rows = new ArrayList<>();
-    for (String name : zones.names(deliveryCounts)) {
-      DeliveryCounts counts = deliveryCounts.getOrDefault(name, DeliveryCounts.ZERO);
-      rows.add(new ZoneCounter(name, active(counts), counts.deferred(), counts.held()));
-    }
+    zones
+        .counts(exchange)
+        .forEach(
+            (name, counts) ->
+                rows.add(new ZoneCounter(name, active(counts), counts.deferred(), counts.held())));
     exchange.json(HttpStatus.OK, Json.of(rows));
   }
 

@@ -48,6 +48,7 @@ final class DeliveryOperationEndpoints {
   void sendNow(HttpCall exchange) throws IOException, QueueException {
     MessageId id = MessageLookup.findForOperation(exchange, access).id();
     String client = ApiClient.of(exchange, trusted).describe();
+    access.checkRetry(exchange, id, seq(exchange), clock.instant());
     MessageOperations operations = access.operations(exchange);
     Result result = operations.retry(id, seq(exchange), Operation.RETRY.reason(client));
     if (result == Result.SCHEDULED) {

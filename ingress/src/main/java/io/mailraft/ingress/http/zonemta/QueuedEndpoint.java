@@ -11,6 +11,7 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.DeliveryPage;
 import io.mailraft.queue.model.ListedDelivery;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.QueueBrowser.State;
 import java.io.IOException;
 
@@ -25,7 +26,7 @@ final class QueuedEndpoint implements BlockingCalls.Call {
   }
 
   @Override
-  public void serve(HttpCall exchange) throws IOException {
+  public void serve(HttpCall exchange) throws IOException, QueueException {
     String type = exchange.path("type");
     State state =
         switch (type) {
@@ -37,7 +38,7 @@ final class QueuedEndpoint implements BlockingCalls.Call {
                   "NotFound",
                   "unknown list " + InputException.quoted(type) + "; use active or deferred");
         };
-    String zone = zones.requireKnown(exchange.path("zone"));
+    String zone = zones.requireKnown(exchange, exchange.path("zone"));
     DeliveryPage page = page(exchange, state, zone);
     exchange.hold(page.rows(), listed -> listed.delivery().getSerializedSize());
     exchange.jsonStream(

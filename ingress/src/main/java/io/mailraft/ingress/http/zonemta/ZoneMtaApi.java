@@ -33,7 +33,7 @@ public final class ZoneMtaApi {
     this.shared = shared;
     HttpSubmissionContext context = shared.context();
     QueueAccess access = shared.access();
-    ZoneNames zones = new ZoneNames(access, router);
+    ZoneNames zones = new ZoneNames(access, context, router);
     this.send = new SendEndpoint(context, shared.spools());
     this.sendRaw = new SendRawEndpoint(context);
     this.counters = new CounterEndpoints(access, zones, context.clock());

@@ -2,47 +2,54 @@ package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.Router;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Names of all known zones: those of the cluster document, and those that still have open
- * deliveries.
+ * Zones that a client may know: those of the cluster document that it can use, and those in which
+ * it still has open deliveries.
  */
 final class ZoneNames {
   private final QueueAccess access;
+  private final HttpSubmissionContext context;
   private final Supplier<Router> router;
 
-  ZoneNames(QueueAccess access, Supplier<Router> router) {
+  ZoneNames(QueueAccess access, HttpSubmissionContext context, Supplier<Router> router) {
     this.access = access;
+    this.context = context;
     this.router = router;
   }
 
-  /** Returns the counters of zones with open deliveries. */
-  Map<String, DeliveryCounts> counts() {
-    return access.zones();
+  /** Returns the counters of the client's deliveries in all of its zones, sorted by name. */
+  Map<String, DeliveryCounts> counts(HttpCall exchange) throws ApiException, QueueException {
+    Map<String, DeliveryCounts> counts = new TreeMap<>(access.zones(exchange));
+    configured(exchange).forEach(zone -> counts.putIfAbsent(zone, DeliveryCounts.ZERO));
+    return counts;
   }
 
-  /** Returns all names in sorted order. */
-  Set<String> names(Map<String, DeliveryCounts> counts) {
-    Set<String> names = new TreeSet<>(router.get().zones());
-    names.addAll(counts.keySet());
-    return names;
+  private List<String> configured(HttpCall exchange) throws QueueException {
+    Predicate<String> usable =
+        access.readsAll(exchange) ? _ -> true : context.rights(exchange).usableZones();
+    return router.get().zones().stream().filter(usable).toList();
   }
 
   /**
-   * Returns the name if the zone exists.
+   * Returns the name if the client has this zone.
    *
-   * @throws ApiException if it does not exist
+   * @throws ApiException if the zone does not exist, or belongs to other accounts
    */
-  String requireKnown(String zone) throws ApiException {
-    if (!names(counts()).contains(zone)) {
+  String requireKnown(HttpCall exchange, String zone) throws ApiException, QueueException {
+    if (!configured(exchange).contains(zone) && !access.zones(exchange).containsKey(zone)) {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",

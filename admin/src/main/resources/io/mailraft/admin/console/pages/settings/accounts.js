@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { paths, post, put, remove } from "../../api.js";
 import { useCall } from "../../live.js";
-import { ActionsHeader, CopyButton, Dialog, DialogButton, Empty, Field, Result, Table, Text, Time, clean, html } from "../../ui.js";
+import { ActionsHeader, Choice, CopyButton, Dialog, DialogButton, Empty, Field, Result, Table, Text, Time, clean, html } from "../../ui.js";
 
 const ROLES = {
   SEND: "Send: submits messages, and reads its own ones",
@@ -141,6 +141,11 @@ function AccountButton({ text, account, onDone }) {
     date: lastDay(account?.untilMillis),
     trustRouting: account?.trustRouting ?? false,
     anyDomain: account?.anyDomain ?? false,
+    ownZone: account?.ownZone ?? "",
+    returnPathDomain: account?.returnPathDomain ?? "",
+    weight: account?.weight || 1,
+    priority: account?.priority || "normal",
+    keepComplaints: account?.keepComplaints ?? false,
   };
   const [form, setForm] = useState(initial);
   const set = (name, value) => setForm((last) => ({ ...last, [name]: value }));
@@ -157,6 +162,11 @@ function AccountButton({ text, account, onDone }) {
         untilMillis: form.date === initial.date ? (account?.untilMillis ?? 0) : endOf(form.date),
         trustRouting: form.trustRouting,
         anyDomain: form.anyDomain,
+        ownZone: form.ownZone.trim(),
+        returnPathDomain: form.returnPathDomain.trim(),
+        weight: Number(form.weight),
+        priority: form.priority,
+        keepComplaints: form.keepComplaints,
       },
       password: form.password,
       create: !account,
@@ -188,6 +198,14 @@ function AccountButton({ text, account, onDone }) {
         Any domain, also those of other accounts
       </label>
       <${Field} label="Zones" hint="Empty: all" ...${field("zones")} />
+      <${Field} label="Own zone" hint="Zone of all its mail, reserved for the accounts that have it; empty: the routing rules decide" ...${field("ownZone")} />
+      <${Field} label="Return path domain" hint="Empty: the domain for reports of the cluster" ...${field("returnPathDomain")} />
+      <${Field} label="Weight" type="number" min="1" max="1000" hint="Its part of the sends if accounts compete" ...${field("weight")} />
+      <${Choice} label="Default priority" value=${form.priority} options=${["high", "normal", "low"]} onChange=${(value) => set("priority", value)} />
+      <label class="check">
+        <input type="checkbox" checked=${form.keepComplaints} onChange=${(event) => set("keepComplaints", event.currentTarget.checked)} />
+        It cannot delete suppressions for complaints and unsubscriptions
+      </label>
       <${Field} label="Client networks" hint="Like 192.0.2.0/24; empty: all" ...${field("networks")} />
       <${Field} label="Last day" type="date" hint="Empty: the account does not expire" ...${field("date")} />
       <label class="check">

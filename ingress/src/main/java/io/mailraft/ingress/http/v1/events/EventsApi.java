@@ -52,6 +52,9 @@ public final class EventsApi implements AutoCloseable {
         .get("/v1/messages/{id}/events")
         .build(service(messages::events))
         .route()
+        .get("/v1/estimate")
+        .build(service(messages::estimate))
+        .route()
         .get("/v1/events")
         .build(
             new SubmissionEndpoints(

@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.v1.events;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.ingress.http.server.ApiException;
@@ -10,6 +11,7 @@ import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.EventPage;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
@@ -18,11 +20,16 @@ import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery.State;
+import io.mailraft.queue.query.WaitEstimates;
+import io.mailraft.queue.query.WaitEstimates.Estimate;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/** Calls GET /v1/messages, /v1/messages/{id} and /v1/messages/{id}/events. */
+/** Calls GET /v1/messages, /v1/messages/{id}, /v1/messages/{id}/events and /v1/estimate. */
 final class MessageEndpoints {
   /** Usual deliveries of one page need no reservation of heap. */
   private static final int DELIVERIES_PAGE = 100;
@@ -39,13 +46,50 @@ final class MessageEndpoints {
     QueryParameters.of(exchange);
     MessageHistory history = access.history(exchange);
     MessageSummary message = find(exchange, history);
+    Map<Integer, Estimate> estimates = estimates(exchange, message);
     exchange.jsonStream(
         json -> {
           json.writeStartObject();
           writeMessage(json, message, history.deliveries(message.id(), 1, 1));
           json.writeArrayFieldStart("deliveries");
-          deliveries(exchange, json, message, history);
+          deliveries(exchange, json, message, history, estimates);
           json.writeEndArray();
+          json.writeEndObject();
+        });
+  }
+
+  /** Returns the estimates for the first deliveries of a message, by their numbers. */
+  private Map<Integer, Estimate> estimates(HttpCall exchange, MessageSummary message)
+      throws ApiException {
+    Map<Integer, Estimate> found = new HashMap<>();
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      WaitEstimates estimates = access.estimates(exchange, read);
+      for (ListedDelivery listed :
+          access.history(exchange, read).deliveries(message.id(), 1, DELIVERIES_PAGE)) {
+        estimates.of(listed).ifPresent(estimate -> found.put(listed.seq(), estimate));
+      }
+    }
+    return found;
+  }
+
+  void estimate(HttpCall exchange) throws IOException {
+    String tag =
+        QueryParameters.of(exchange, "tag")
+            .filter("tag")
+            .orElseThrow(
+                () ->
+                    QueryParameters.invalid("tag", "is missing; example: /v1/estimate?tag=spring"));
+    WaitEstimates.TagEstimate estimate;
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      estimate = access.estimates(exchange, read).ofTag(tag);
+    }
+    exchange.json(
+        HttpStatus.OK,
+        json -> {
+          json.writeStartObject();
+          json.writeStringField("tag", tag);
+          json.writeBooleanField("queued", estimate.queued());
+          time(json, "estimatedEnd", estimate.end().map(Instant::toEpochMilli).orElse(0L));
           json.writeEndObject();
         });
   }
@@ -111,7 +155,9 @@ final class MessageEndpoints {
             writeMessage(json, match.message(), match.deliveries());
             json.writeArrayFieldStart("deliveries");
             for (ListedDelivery listed : match.deliveries()) {
+              json.writeStartObject();
               delivery(json, listed);
+              json.writeEndObject();
             }
             json.writeEndArray();
             json.writeEndObject();
@@ -169,15 +215,28 @@ final class MessageEndpoints {
   }
 
   /** Writes all deliveries, page by page, because a message can have many. */
-  private static void deliveries(
-      HttpCall exchange, JsonGenerator json, MessageSummary message, MessageHistory history)
+  private void deliveries(
+      HttpCall exchange,
+      JsonGenerator json,
+      MessageSummary message,
+      MessageHistory history,
+      Map<Integer, Estimate> estimates)
       throws IOException {
     int next = 1;
     while (next > 0) {
       List<ListedDelivery> page = history.deliveries(message.id(), next, DELIVERIES_PAGE);
       exchange.hold(page, listed -> listed.delivery().getSerializedSize());
       for (ListedDelivery listed : page) {
+        json.writeStartObject();
         delivery(json, listed);
+        Estimate estimate = estimates.get(listed.seq());
+        if (estimate != null && State.of(listed) == State.QUEUED) {
+          time(json, "estimated", estimate.time().map(Instant::toEpochMilli).orElse(0L));
+          if (access.readsAll(exchange)) {
+            json.writeNumberField("ahead", estimate.ahead());
+          }
+        }
+        json.writeEndObject();
       }
       next = page.size() < DELIVERIES_PAGE ? 0 : page.getLast().seq() + 1;
     }
@@ -185,17 +244,16 @@ final class MessageEndpoints {
 
   private static void delivery(JsonGenerator json, ListedDelivery listed) throws IOException {
     StoredDelivery row = listed.delivery();
-    json.writeStartObject();
     json.writeNumberField("seq", listed.seq());
     json.writeStringField("recipient", row.getAddress());
     json.writeStringField("zone", row.getZone());
     json.writeStringField("state", SearchParameters.name(State.of(listed)));
+    json.writeStringField("priority", Flows.priority(row.getPriority()).text());
     json.writeNumberField("attempts", row.getAttempts());
     time(json, "last", row.getLastMillis());
     time(json, "next", row.getNextMillis());
     EventJson.text(json, "reply", row.getReply());
     EventJson.text(json, "category", ReplyCategories.name(row.getCategory()));
-    json.writeEndObject();
   }
 
   private static void time(JsonGenerator json, String name, long millis) throws IOException {

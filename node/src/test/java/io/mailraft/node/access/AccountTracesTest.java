@@ -1,0 +1,260 @@
+package io.mailraft.node.access;
+
+import static io.mailraft.node.rig.SigningNode.account;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.admin.AccountsGrpc;
+import io.mailraft.api.admin.RemoveAccountRequest;
+import io.mailraft.api.admin.Role;
+import io.mailraft.ingress.http.v1.OpenApi;
+import io.mailraft.node.rig.ProviderNode;
+import io.mailraft.node.rig.RelayNode;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * An account calls every path of the served OpenAPI document, which includes the APIs of ZoneMTA
+ * and Resend, and finds no trace of another account (I12).
+ */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class AccountTracesTest {
+  /** Part of the name, domains, zone, tag, subject and recipients of the other account. */
+  private static final String MARK = "rival";
+
+  private ProviderNode provider;
+  private final List<String> foreignIds = new ArrayList<>();
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    provider =
+        new ProviderNode(
+            directory,
+            SinkScript.at(SessionStage.RCPT, SinkAction.reply("451 4.2.0 Mailbox is busy")),
+"""
+zones:
+  default: { SINK }
+  rival-pool: { SINK }
+""");
+    provider.set(account(MARK, "rival.example").setOwnZone("rival-pool").setTrustRouting(true));
+    provider.set(account("spy").setTrustRouting(true));
+    provider.set(account("auditor").addRoles(Role.READ));
+    for (String zone : List.of("rival-pool", "default")) {
+      String id =
+          provider.send(
+              MARK,
+              "rival-client@example.net",
+              ", 'subject': 'Offer of rival', 'tags': ['offer', 'rival'], 'zone': '%s'"
+                  .formatted(zone));
+      foreignIds.add(id);
+      awaitDeferral(MARK, id);
+    }
+    var _ =
+        ProviderNode.json(
+            provider.http(
+                MARK, "POST", "/v1/suppressions", "{'address': 'rival-gone@example.net'}"));
+    String ownId = provider.send("spy", "ada@example.net", ", 'tags': ['offer']");
+    awaitDeferral("spy", ownId);
+  }
+
+  private void awaitDeferral(String account, String id) throws Exception {
+    Await.until(
+        RelayNode.TIMEOUT,
+        "a deferral",
+        () -> provider.delivery(account, id).get("state").asText().equals("deferred"));
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    provider.close();
+  }
+
+  private record Call(String method, String path) {}
+
+  /** Returns all calls, with each value that could lead to the other account. */
+  private List<Call> calls() throws Exception {
+    Map<String, List<String>> values =
+        Map.of(
+            "id",
+            foreignIds,
+            "zone",
+            List.of("default", "rival-pool"),
+            "domain",
+            List.of("example.net", "rival.example"),
+            "address",
+            List.of("rival-gone@example.net"),
+            "type",
+            List.of("active", "deferred"),
+            "seq",
+            List.of("1"));
+    List<Call> calls = new ArrayList<>();
+    for (String operation :
+        OpenApi.parse(provider.http("spy", "GET", "/v1/openapi.json", "").body())
+            .operations()
+            .keySet()) {
+      int space = operation.indexOf(' ');
+      List<String> paths = List.of(operation.substring(space + 1));
+      while (paths.getFirst().contains("{")) {
+        String variable =
+            paths
+                .getFirst()
+                .substring(paths.getFirst().indexOf('{'), paths.getFirst().indexOf('}') + 1);
+        List<String> choices =
+            values.getOrDefault(variable.substring(1, variable.length() - 1), List.of(MARK));
+        paths =
+            paths.stream()
+                .flatMap(path -> choices.stream().map(choice -> path.replace(variable, choice)))
+                .toList();
+      }
+      paths.forEach(
+          path ->
+              calls.add(new Call(operation.substring(0, space).toUpperCase(Locale.ROOT), path)));
+    }
+    for (String query :
+        List.of(
+            "/v1/messages?tag=offer",
+            "/v1/messages?recipient=@example.net",
+            "/v1/estimate?tag=offer",
+            "/v1/suppressions?account=rival")) {
+      calls.add(new Call("GET", query));
+    }
+    return calls;
+  }
+
+  /** Returns the traces in the response to a call. What the call itself names is no trace. */
+  private List<String> traces(String account, Call call) throws Exception {
+    String body = body(account, call);
+    return Stream.concat(Stream.of(MARK), foreignIds.stream())
+        .filter(
+            trace ->
+                body.contains(trace) && (!call.path().contains(trace) || body.startsWith("200")))
+        .map(trace -> call + ": " + body)
+        .toList();
+  }
+
+  /**
+   * Returns status and body. A stream of events is read until it has an event of the account that
+   * looks.
+   */
+  private String body(String account, Call call) throws Exception {
+    if (!call.path().startsWith("/v1/events")) {
+      HttpResponse<String> response =
+          provider.http(
+              account, call.method(), call.path(), call.method().equals("GET") ? "" : "{}");
+      return response.statusCode() + " " + response.body();
+    }
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(provider.node().url() + call.path()))
+              .header("Authorization", ProviderNode.login(account))
+              .build();
+      HttpResponse<Stream<String>> response =
+          client.send(request, HttpResponse.BodyHandlers.ofLines());
+      var _ = provider.send(MARK, "rival-later@example.net", "");
+      String last = provider.send("spy", "ada@example.net", ", 'sendAt': '1d'");
+      try (Stream<String> lines = response.body()) {
+        assertThat(response.statusCode()).as("%s", call).isEqualTo(200);
+        return "200 "
+            + lines.takeWhile(line -> !line.contains(last)).collect(Collectors.joining("\n"));
+      }
+    }
+  }
+
+  @Test
+  @Timeout(300)
+  void i12_no_path_shows_a_trace_of_another_account_or_changes_its_data() throws Exception {
+    List<Call> calls = calls();
+    assertThat(calls).hasSizeGreaterThan(100);
+    List<String> traces = new ArrayList<>();
+    for (Call call : calls) {
+
+      traces.addAll(traces("spy", call));
+    }
+
+    assertThat(traces).isEmpty();
+    for (String id : foreignIds) {
+      assertThat(provider.get(MARK, "/v1/messages/" + id + "/events").findValuesAsText("type"))
+          .containsExactly("accepted", "deferred");
+    }
+    assertThat(provider.get(MARK, "/v1/suppressions").toString()).contains("rival-gone");
+  }
+
+  @Test
+  @Timeout(300)
+  void the_search_for_traces_finds_them_with_the_role_read() throws Exception {
+    for (String path :
+        List.of("/zones", "/v1/messages", "/queued/deferred/default", "/v1/events")) {
+      assertThat(traces("auditor", new Call("GET", path))).as(path).isNotEmpty();
+    }
+  }
+
+  @Test
+  void counts_and_errors_cover_only_the_own_mail() throws Exception {
+    provider.set(account("idle").setTrustRouting(true));
+    assertThat(provider.get("idle", "/zones"))
+        .hasToString("[{\"name\":\"default\",\"active\":0,\"deferred\":0,\"held\":0}]");
+    assertThat(provider.get(MARK, "/counter/zone/default").get("deferred").asInt()).isEqualTo(1);
+    assertThat(errorOfZone("rival-pool"))
+        .isEqualTo(errorOfZone("other-pool"))
+        .contains("unknown zone");
+  }
+
+  private String errorOfZone(String zone) {
+    return (provider
+                .http(
+                    "idle",
+                    "POST",
+                    "/v1/messages",
+                    "{'from': 'app@idle.example', 'to': 'ada@example.net', 'text': 'Hello', 'zone': '%s'}"
+                        .formatted(zone))
+                .body()
+            + provider.http("idle", "GET", "/counter/zone/" + zone, "").body())
+        .replace(zone, "");
+  }
+
+  @Test
+  void a_later_account_with_the_same_name_inherits_nothing() throws Exception {
+    provider.set(account("shop"));
+    String id = provider.send("shop", "earlier@example.net", "");
+    var _ =
+        ProviderNode.json(
+            provider.http(
+                "shop", "POST", "/v1/suppressions", "{'address': 'earlier-gone@example.net'}"));
+    var _ =
+        provider
+            .node()
+            .admin()
+            .call(
+                AccountsGrpc.getRemoveAccountMethod(),
+                RemoveAccountRequest.newBuilder().setName("shop").build(),
+                RelayNode.TIMEOUT);
+
+    provider.set(account("shop"));
+
+    assertThat(provider.http("shop", "GET", "/v1/messages/" + id, "").statusCode()).isEqualTo(404);
+    for (String path : List.of("/v1/messages", "/v1/suppressions", "/queued/deferred/default")) {
+      assertThat(provider.get("shop", path).toString()).as(path).doesNotContain("earlier");
+    }
+  }
+}

@@ -1,0 +1,288 @@
+package io.mailraft.node.access;
+
+import static io.mailraft.node.rig.SigningNode.account;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.QueueAdminGrpc;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.WhyRequest;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.node.rig.ProviderNode;
+import io.mailraft.node.rig.RelayNode;
+import io.mailraft.testkit.SessionPoint;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.cluster.Await;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Accounts that share a zone and a receiver do not wait for each other, and do not suffer for each
+ * other.
+ */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class FairTurnsTest {
+  private static final int BACKLOG = 1000;
+
+  /**
+   * Sends of others before a message whose turn is next. It has room for two seconds of a busy
+   * machine.
+   */
+  private static final int OVERTAKING_MAX = 20;
+
+  private ProviderNode provider;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    provider =
+        new ProviderNode(
+            directory,
+            FairTurnsTest::answer,
+"""
+reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [private] }
+quotas: { accounts: { default: { highPriority: 1000/day }, eager: { highPriority: 1/day } } }
+zones:
+  default: { SINK }
+  slow: { SINK, throttle: 5/second, recipientDomains: [slow.example] }
+  private: { SINK, routingHeaders: { x-pool: private } }
+""");
+    for (String name : List.of("campaign", "login", "eager", "listed")) {
+      provider.set(account(name).setTrustRouting(true));
+    }
+    provider.set(account("auditor").addRoles(Role.READ));
+    provider.set(
+        account("bank")
+            .setOwnZone("private")
+            .setReturnPathDomain("bounces.bank.example")
+            .setPriority("low"));
+    sendMany("campaign", "slow.example", BACKLOG);
+    Await.until(
+        RelayNode.TIMEOUT, "the start of the campaign", () -> provider.received().size() > 5);
+  }
+
+  private void sendMany(String account, String domain, int count) {
+    String messages =
+        IntStream.range(0, count)
+            .mapToObj(
+                i ->
+                    "{'from': 'app@%s.example', 'to': '%s%d@%s', 'text': 'Sale', 'tags': ['sale']}"
+                        .formatted(account, account, i, domain))
+            .collect(Collectors.joining(","));
+    var _ =
+        ProviderNode.json(
+            provider.http(
+                account, "POST", "/v1/messages/batch", "{'messages': [" + messages + "]}"));
+  }
+
+  private static SinkAction answer(SessionPoint point) {
+    if (point.argument().startsWith("later@")) {
+      return SinkAction.reply("451 4.2.0 Mailbox is busy");
+    }
+    return point.stage() == SessionStage.MAIL && point.argument().contains("@listed.example")
+        ? SinkAction.reply(
+            "450 4.7.1 Sender domain listed.example is temporarily rate limited due to its low reputation")
+        : SinkAction.PROCEED;
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    provider.close();
+  }
+
+  private void assertGoesAhead(String recipient) throws Exception {
+    int before = provider.received().size();
+    assertThat(provider.awaitArrival(recipient) - before).isLessThan(OVERTAKING_MAX);
+    assertThat(provider.get("campaign", "/counter/zone/slow").get("active").asInt())
+        .as("backlog")
+        .isGreaterThan(2 * OVERTAKING_MAX);
+  }
+
+  @Test
+  void i15_a_message_of_another_account_does_not_wait_for_the_campaign() throws Exception {
+    var _ = provider.send("login", "code@slow.example", "");
+    assertGoesAhead("code@slow.example");
+  }
+
+  @Test
+  void i15_a_high_message_of_the_same_account_does_not_wait_and_loses_its_header_field()
+      throws Exception {
+    String id =
+        provider.send(
+            "campaign", "urgent@slow.example", ", 'headers': {'X-Mailraft-Priority': 'High'}");
+    assertGoesAhead("urgent@slow.example");
+    assertThat(
+            new String(
+                provider.received().get(provider.awaitArrival("urgent@slow.example")).content(),
+                UTF_8))
+        .doesNotContainIgnoringCase("X-Mailraft-Priority");
+    assertThat(provider.delivery("campaign", id).get("priority").asText()).isEqualTo("high");
+  }
+
+  @Test
+  void waiting_mail_has_an_estimate_until_an_operation_lets_it_go_first() throws Exception {
+    String id =
+        provider.send("campaign", "last@slow.example", ", 'priority': 'high', 'tags': ['sale']");
+    JsonNode own = provider.delivery("campaign", id);
+    assertThat(own.get("priority").asText())
+        .as("the field of Nodemailer has no effect")
+        .isEqualTo("normal");
+    assertThat(own.has("ahead")).isFalse();
+    int backlog = provider.get("campaign", "/counter/zone/slow").get("active").asInt();
+    assertThat(provider.delivery("auditor", id).get("ahead").asInt())
+        .isBetween(backlog / 2, BACKLOG + 10);
+    // The zone sends 5 messages a second at most, after its burst.
+    Instant earliest = Instant.now().plusSeconds(backlog / 20);
+    assertThat(Instant.parse(own.get("estimated").asText())).isAfter(earliest);
+    assertThat(
+            Instant.parse(
+                provider.get("campaign", "/v1/estimate?tag=sale").get("estimatedEnd").asText()))
+        .isAfter(earliest);
+    assertThat(provider.get("login", "/v1/estimate?tag=sale").get("queued").asBoolean()).isFalse();
+    AdminClient admin = provider.node().admin();
+    assertThat(
+            admin
+                .call(
+                    QueueAdminGrpc.getWhyMethod(),
+                    WhyRequest.newBuilder().setId(id).build(),
+                    RelayNode.TIMEOUT)
+                .getDeliveries(0)
+                .getAhead())
+        .isGreaterThan(backlog / 2);
+
+    var _ =
+        admin.call(
+            QueueAdminGrpc.getChangeMessageMethod(),
+            ChangeMessageRequest.newBuilder()
+                .setId(id)
+                .setOperation("prioritize")
+                .setAuthor("test")
+                .setReason("urgent")
+                .setPriority("high")
+                .build(),
+            RelayNode.TIMEOUT);
+
+    assertGoesAhead("last@slow.example");
+    assertThat(provider.get("campaign", "/v1/messages/" + id + "/events").toString())
+        .contains("prioritized");
+  }
+
+  @Test
+  void high_mail_beyond_the_quota_is_normal_and_its_timeline_says_so() {
+    List<String> ids =
+        IntStream.range(0, 3)
+            .mapToObj(_ -> provider.send("eager", "ada@example.net", ", 'queuePriority': 'high'"))
+            .toList();
+    // The day of the quota can end between two of them.
+    assertThat(provider.delivery("eager", ids.getFirst()).get("priority").asText())
+        .isEqualTo("high");
+    assertThat(ids)
+        .anySatisfy(
+            id -> {
+              assertThat(provider.delivery("eager", id).get("priority").asText())
+                  .isEqualTo("normal");
+              assertThat(provider.get("eager", "/v1/messages/" + id + "/events").toString())
+                  .contains("priority normal instead of high");
+            });
+  }
+
+  @Test
+  void an_unknown_priority_is_refused() {
+    for (String field :
+        List.of("'queuePriority': 'urgent'", "'headers': {'X-Mailraft-Priority': '1'}")) {
+      HttpResponse<String> response =
+          provider.http(
+              "login",
+              "POST",
+              "/v1/messages",
+              "{'from': 'app@login.example', 'to': 'ada@example.net', 'text': 'Hello', "
+                  + field
+                  + "}");
+      assertThat(response.statusCode()).isBetween(400, 422);
+      assertThat(response.body()).contains("high, normal or low");
+    }
+  }
+
+  @Test
+  void an_account_has_its_own_zone_return_paths_and_priority_and_others_cannot_enter_the_zone()
+      throws Exception {
+    JsonNode own = provider.delivery("bank", provider.send("bank", "client@slow.example", ""));
+    assertThat(own.get("zone").asText()).isEqualTo("private");
+    assertThat(own.get("priority").asText()).isEqualTo("low");
+    int index = provider.awaitArrival("client@slow.example");
+    assertThat(provider.received().get(index).mailFrom())
+        .startsWith("bounce-")
+        .endsWith("@bounces.bank.example");
+    for (String header : List.of("X-Sending-Zone", "X-Pool")) {
+      String id =
+          provider.send(
+              "login", "ada@example.net", ", 'headers': {'%s': 'private'}".formatted(header));
+      assertThat(provider.delivery("login", id).get("zone").asText()).isEqualTo("default");
+    }
+    assertThatThrownBy(() -> provider.set(account("typo").setOwnZone("privat")))
+        .hasMessageContaining("has no zone privat");
+  }
+
+  @Test
+  void an_account_cannot_defeat_the_retry_schedule_and_retries_keep_their_priority()
+      throws Exception {
+    String id = provider.send("login", "later@example.org", ", 'queuePriority': 'low'");
+    for (int attempts = 1; attempts <= 4; attempts++) {
+      int expected = attempts;
+      Await.until(
+          RelayNode.TIMEOUT,
+          "attempt " + attempts,
+          () -> provider.delivery("login", id).get("attempts").asInt() == expected);
+      assertThat(provider.http("login", "POST", "/v1/messages/" + id + "/retry", "").statusCode())
+          .isEqualTo(attempts < 4 ? 200 : 429);
+    }
+    assertThat(provider.http("login", "PUT", "/message/" + id + "/1", "").statusCode())
+        .isEqualTo(429);
+    assertThat(provider.delivery("login", id).get("priority").asText()).isEqualTo("low");
+  }
+
+  @Test
+  void refusals_that_name_a_sender_slow_down_only_this_sender() throws Exception {
+    AtomicInteger sent = new AtomicInteger();
+    Await.until(
+        RelayNode.TIMEOUT,
+        "an automatic action",
+        () -> {
+          var _ = provider.send("listed", "r" + sent.incrementAndGet() + "@example.net", "");
+          return !actions().isEmpty();
+        });
+    assertThat(actions())
+        .allSatisfy(
+            action ->
+                assertThat(action.get("sender").asText())
+                    .isEqualTo("listed.example of account listed"));
+
+    sendMany("listed", "example.net", 500);
+    sendMany("eager", "example.net", 200);
+
+    var _ = provider.awaitArrival("eager199@example.net");
+    // With one limit for both, they would have taken turns.
+    assertThat(provider.get("listed", "/counter/zone/default").get("active").asInt())
+        .isGreaterThan(350);
+  }
+
+  private List<JsonNode> actions() {
+    return provider.get("auditor", "/v1/admin/status").path("actions").valueStream().toList();
+  }
+}
