@@ -20,12 +20,15 @@ import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookSenders;
 import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.IngressModule;
+import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.SecurityModule;
+import io.mailraft.security.account.Reservations;
+import io.mailraft.security.auth.Authenticator;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -39,6 +42,7 @@ public final class FeedbackModule implements AutoCloseable {
   private final WebhookSenders webhooks;
   private final WebhookControl webhookControl;
   private final QuotaMonitor quotaMonitor;
+  private final ZoneChooser sharedZones;
   private final NotificationSender notifications;
   private final ReportRecorder reports;
 
@@ -69,11 +73,22 @@ public final class FeedbackModule implements AutoCloseable {
     this.webhooks = new WebhookSenders(queue, client, clock, context.metrics());
     this.webhookControl = new WebhookControl(queue, client, clock);
     this.quotaMonitor = new QuotaMonitor(queue, clock);
+    Authenticator accounts = policy.access().authenticator();
+    // Notifications and forwarded reports stay out of the zones of accounts.
+    this.sharedZones =
+        submission ->
+            context
+                .router()
+                .get()
+                .route(
+                    submission.ofAccount(
+                        Optional.empty(),
+                        accounts.reservations().orElse(Reservations.NONE)::isOpen));
     this.notifications =
         new NotificationSender(
             queue,
             context.config(),
-            submission -> context.router().get().route(submission),
+            sharedZones,
             forwardedSenders::isForwarded,
             policy.access().authenticator()::reservations,
             clock,
@@ -98,7 +113,7 @@ public final class FeedbackModule implements AutoCloseable {
               forwardedSenders,
               context.queue(),
               reports,
-              context.router());
+              sharedZones);
       ingress.addReportListener(
           listener.get(),
           new ReportSubmission(uploads, processor),

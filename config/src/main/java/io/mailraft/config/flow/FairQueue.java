@@ -135,7 +135,8 @@ public final class FairQueue<T> {
     if (line == null) {
       line = new Line<>(level, tenant);
       line.time = hasTurn ? level.time : level.time + SEND_TIME / weight;
-      line.order = hasTurn ? -(++lastOrder) : ++lastOrder;
+      lastOrder++;
+      line.order = hasTurn ? -lastOrder : lastOrder;
       level.tenants.put(tenant, line);
       level.turns.add(line);
     }

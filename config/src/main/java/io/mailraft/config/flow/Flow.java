@@ -5,8 +5,6 @@ public record Flow(Sender sender, Priority priority) implements Comparable<Flow>
   /** Flow of mail of which nothing is known. */
   public static final Flow DEFAULT = new Flow(Sender.NONE, Priority.NORMAL);
 
-  private static final String LETTERS = "hnl";
-
   /**
    * Parses the result of {@link #text}.
    *
@@ -16,11 +14,14 @@ public record Flow(Sender sender, Priority priority) implements Comparable<Flow>
     if (text.isEmpty()) {
       return DEFAULT;
     }
-    int priority = LETTERS.indexOf(text.charAt(0));
-    if (priority < 0) {
-      throw new IllegalArgumentException("unknown priority of the flow " + text);
-    }
-    return new Flow(Sender.parse(text.substring(1)), Priority.values()[priority]);
+    Priority priority =
+        switch (text.charAt(0)) {
+          case 'h' -> Priority.HIGH;
+          case 'n' -> Priority.NORMAL;
+          case 'l' -> Priority.LOW;
+          default -> throw new IllegalArgumentException("unknown priority of the flow " + text);
+        };
+    return new Flow(Sender.parse(text.substring(1)), priority);
   }
 
   /** Returns the stored form; empty for {@link #DEFAULT}. */

@@ -5,7 +5,8 @@ import io.mailraft.config.value.AccountIds;
 /**
  * Sender of mail, as receivers and the queue distinguish it.
  *
- * @param account {@linkplain AccountIds id} of the account; empty if there is none
+ * @param account {@linkplain AccountIds id} of the account, or a colon and the name that a trusted
+ *     client gave for its user; empty if there is neither
  * @param domain domain of the From field, or else of the envelope sender; without spaces; empty if
  *     there is none
  */
@@ -28,12 +29,24 @@ public record Sender(String account, String domain) {
 
   /** Returns who takes turns with others: the account, or the domain of mail without one. */
   public String tenant() {
-    return account.isEmpty() ? ':' + domain : account;
+    return owner().isEmpty() ? ':' + domain : account;
+  }
+
+  /** Returns the id of the account that owns the mail; empty if there is none. */
+  public String owner() {
+    return account.startsWith(":") ? "" : account;
+  }
+
+  /**
+   * Returns the name of the account or user, to which suspensions refer; empty if there is none.
+   */
+  public String userName() {
+    return account.startsWith(":") ? account.substring(1) : AccountIds.name(account);
   }
 
   /** Returns a text for people, like {@code shop.example of account shop}. */
   public String describe() {
     return (domain.isEmpty() ? "<>" : domain)
-        + (account.isEmpty() ? "" : " of account " + AccountIds.name(account));
+        + (account.isEmpty() ? "" : " of account " + userName());
   }
 }

@@ -47,11 +47,6 @@ public record Classification(
     SENDER,
 
     /** Nothing: it is about an address, or a stranger may have chosen the words that decided. */
-    DELIVERY;
-
-    /** Returns false if the refusal says nothing about the mail of other senders. */
-    public boolean mayConcernSite() {
-      return this != SENDER && this != DELIVERY;
-    }
+    DELIVERY
   }
 }

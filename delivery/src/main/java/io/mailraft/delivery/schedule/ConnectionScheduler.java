@@ -1,10 +1,12 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.flow.FairQueue;
+import io.mailraft.config.flow.Priority;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.Turns;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -105,6 +107,17 @@ final class ConnectionScheduler {
       site.queued = true;
       join(untested.waiting().contains(site) ? untested.waiting() : queue, site);
     }
+  }
+
+  private static boolean goesBefore(Site site, Site other) {
+    return highestPriority(site).compareTo(highestPriority(other)) < 0;
+  }
+
+  private static Priority highestPriority(Site site) {
+    return site.nextClaims().stream()
+        .map(claim -> claim.flow().priority())
+        .min(Comparator.naturalOrder())
+        .orElse(Priority.NORMAL);
   }
 
   private static void join(FairQueue<Site> waiting, Site site) {
@@ -429,8 +442,8 @@ final class ConnectionScheduler {
   /**
    * Returns whether a connection closes in favour of another site. The connection closes if the
    * other site has less than its share and this site has more, or if the other site has no
-   * connection and this connection has had its turn. If other sites wait for a connection limit of
-   * the throttles, the connection closes after its turn.
+   * connection, and has a higher priority or this connection has had its turn. If other sites wait
+   * for a connection limit of the throttles, the connection closes after its turn.
    */
   boolean shouldYield(PooledConnection pooled) {
     boolean hadTurn = pooled.transactions >= TURN_TRANSACTIONS;
@@ -452,7 +465,7 @@ final class ConnectionScheduler {
       boolean gets =
           wants
               && (other.connections() == 0
-                  ? site.connections() > share || hadTurn
+                  ? site.connections() > share || hadTurn || goesBefore(other, site)
                   : site.connections() > share && other.connections() < share);
       if (gets) {
         putFirst(other);

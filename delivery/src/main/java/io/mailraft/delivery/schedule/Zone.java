@@ -968,7 +968,7 @@ public final class Zone
               pooled.siteSource(), recipients, route.host(), reply, classification, hasOtherFamily);
       if (!connection.encrypted()
           && classification.category() == ReplyCategory.TLS_REQUIRED
-          && classification.scope().mayConcernSite()) {
+          && classification.scope() != Classification.Scope.DELIVERY) {
         resources.connectionContext().tlsHistory().onRequired(connection.remote());
         onDeferred(recipients, reply);
         return;

@@ -461,11 +461,23 @@ public final class SmtpTransaction<R extends Recipient>
         : replyContext(ReplyContext.Stage.DATA, accepted);
   }
 
+  /**
+   * Returns the envelope senders, and one with the domain of the From field, which replies also
+   * name.
+   */
+  private List<String> senders() {
+    String domain = recipients.getFirst().claim().flow().sender().domain();
+    int at = message.sender().lastIndexOf('@');
+    return at < 0 || domain.isEmpty() || message.sender().endsWith('@' + domain)
+        ? List.of(sender, message.sender())
+        : List.of(sender, message.sender(), message.sender().substring(0, at + 1) + domain);
+  }
+
   private ReplyContext replyContext(ReplyContext.Stage stage, List<R> concerned) {
     return new ReplyContext(
         stage,
         concerned.stream().map(recipient -> recipient.claim().recipient()).toList(),
-        List.of(sender, message.sender()),
+        senders(),
         List.of(recipients.getFirst().claim().dsn().envelopeId()),
         connection.sourceNames());
   }
@@ -714,7 +726,8 @@ public final class SmtpTransaction<R extends Recipient>
    * sender.
    */
   private boolean mayConcernSite(SmtpReply reply) {
-    return connection.classify(reply).scope().mayConcernSite();
+    Classification.Scope scope = connection.classify(reply).scope();
+    return scope != Classification.Scope.DELIVERY && scope != Classification.Scope.SENDER;
   }
 
   private void learnRecipients(SmtpReply reply, int most) {

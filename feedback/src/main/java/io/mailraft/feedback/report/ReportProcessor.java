@@ -10,6 +10,7 @@ import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.ingress.submission.SigningDecision;
+import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.ListedDelivery;
@@ -20,7 +21,6 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.router.EmailAddresses;
-import io.mailraft.router.Router;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import java.net.InetAddress;
@@ -51,7 +51,7 @@ public final class ReportProcessor {
   private final SignedReturnPaths returnPaths;
   private final Queue queue;
   private final ReportRecorder recorder;
-  private final Supplier<Router> router;
+  private final ZoneChooser router;
   private final SrsSenders forwarded;
   private final ReportLimiter<ReturnPath> limiter =
       new ReportLimiter<>(ReportLimiter.REPORTS_PER_DAY_MAX);
@@ -69,7 +69,7 @@ public final class ReportProcessor {
       SrsSenders forwarded,
       Queue queue,
       ReportRecorder recorder,
-      Supplier<Router> router) {
+      ZoneChooser router) {
     this.settings = settings;
     this.returnPaths = returnPaths;
     this.forwarded = forwarded;
@@ -209,14 +209,18 @@ public final class ReportProcessor {
             .orElseThrow(
                 () -> new QueueException(Reason.INVALID, "cannot forward a report to " + address));
     String zone =
-        router
-            .get()
-            // By the recipient, and not by headers that strangers have written.
+        router // By the recipient, and not by headers that strangers have written.
             .route(new RoutingInput(RoutingHeaders.NONE, "", Optional.empty(), false))
             .decide(address, domain)
             .zone();
     return upload.commit(
-        envelope.toBuilder().setSender("").setSigning(UNSIGNED).build(),
+        envelope.toBuilder()
+            .setSender("")
+            .clearSenderDomain()
+            .clearPriority()
+            .clearUnsubscribeList()
+            .setSigning(UNSIGNED)
+            .build(),
         List.of(
             Recipient.newBuilder()
                 .setSeq(1)

@@ -115,7 +115,7 @@ public final class SignedReturnPaths implements ReturnPaths {
         path.sign(signing.get())
             + '@'
             + accounts
-                .apply(claim.flow().sender().account())
+                .apply(claim.flow().sender().owner())
                 .returnPathDomain()
                 .orElse(current.get().domain()));
   }

@@ -85,7 +85,7 @@ final class QueueInstructions {
     Optional<String> owner = MessageOwner.of(envelope);
     Optional<String> lowered =
         priority == Priority.HIGH && !byHook
-            ? owner.flatMap(id -> rules.chargeHighPriority(AccountIds.name(id), recipients))
+            ? owner.flatMap(id -> chargeHighPriority(id, envelope, recipients))
             : Optional.empty();
     lowered.ifPresent(reason -> result.addNotes("priority normal instead of high: " + reason));
     if (lowered.isEmpty() && priority != Priority.NORMAL) {
@@ -103,5 +103,12 @@ final class QueueInstructions {
                           .setValue(StoredTexts.shortened(value, KEPT_CHARS_MAX))));
     }
     return result.build();
+  }
+
+  private Optional<String> chargeHighPriority(String accountId, Envelope envelope, int recipients) {
+    // Otherwise an account could save up the quota of many days for one moment.
+    return envelope.getSendAtMillis() > 0
+        ? Optional.of("the message is scheduled")
+        : rules.chargeHighPriority(AccountIds.name(accountId), recipients);
   }
 }

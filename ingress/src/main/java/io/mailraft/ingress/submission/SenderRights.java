@@ -4,12 +4,10 @@ import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
 import io.mailraft.security.account.Reservations;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -76,15 +74,13 @@ public record SenderRights(
   }
 
   /**
-   * Returns a test of whether mail of the client can enter a zone. The default zone is never
-   * reserved.
+   * Returns a test of whether mail of the client can enter a zone.
    *
    * @throws QueueException if the node has not read the accounts yet
    */
   public Predicate<String> openZones() throws QueueException {
-    Set<String> owned = reservedNow().zones();
-    return zone ->
-        !owned.contains(zone) || limits.namesZone(zone) || zone.equals(Router.DEFAULT_ZONE);
+    Reservations now = reservedNow();
+    return zone -> now.isOpen(zone) || limits.namesZone(zone);
   }
 
   /**

@@ -39,10 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FairTurnsTest {
-  private static final int BACKLOG = 1000;
+  private static final int BACKLOG = 2000;
 
   /**
-   * Sends of others before a message whose turn is next. It has room for two seconds of a busy
+   * Sends of others before a message whose turn is next. It has room for four seconds of a busy
    * machine.
    */
   private static final int OVERTAKING_MAX = 20;
@@ -62,8 +62,16 @@ zones:
   default: { SINK }
   slow: { SINK, throttle: 5/second, recipientDomains: [slow.example] }
   private: { SINK, routingHeaders: { x-pool: private } }
+  mixed: { SINK, throttle: 5/second, recipientDomains: ["*.mixed.example"] }
+receivers:
+  a.mixed.example: { rate: 1000/second }
+  b.mixed.example: { rate: 1000/second }
+  c.mixed.example: { rate: 1000/second }
+  d.mixed.example: { rate: 1000/second }
+  e.mixed.example: { rate: 1000/second }
+  f.mixed.example: { rate: 1000/second }
 """);
-    for (String name : List.of("campaign", "login", "eager", "listed")) {
+    for (String name : List.of("campaign", "login", "eager", "listed", "bulk")) {
       provider.set(account(name).setTrustRouting(true));
     }
     provider.set(account("auditor").addRoles(Role.READ));
@@ -72,7 +80,8 @@ zones:
             .setOwnZone("private")
             .setReturnPathDomain("bounces.bank.example")
             .setPriority("low"));
-    sendMany("campaign", "slow.example", BACKLOG);
+    sendMany("campaign", "slow.example", BACKLOG / 2);
+    sendMany("campaign", "slow.example", BACKLOG / 2);
     Await.until(
         RelayNode.TIMEOUT, "the start of the campaign", () -> provider.received().size() > 5);
   }
@@ -108,7 +117,10 @@ zones:
 
   private void assertGoesAhead(String recipient) throws Exception {
     int before = provider.received().size();
-    assertThat(provider.awaitArrival(recipient) - before).isLessThan(OVERTAKING_MAX);
+    int index = provider.awaitArrival(recipient);
+    assertThat(provider.received().subList(Math.min(before, index), index))
+        .filteredOn(message -> message.mailFrom().equals("app@campaign.example"))
+        .hasSizeLessThan(OVERTAKING_MAX);
     assertThat(provider.get("campaign", "/counter/zone/slow").get("active").asInt())
         .as("backlog")
         .isGreaterThan(2 * OVERTAKING_MAX);
@@ -200,6 +212,23 @@ zones:
               assertThat(provider.get("eager", "/v1/messages/" + id + "/events").toString())
                   .contains("priority normal instead of high");
             });
+  }
+
+  @Test
+  void i15_accounts_take_turns_for_the_rate_of_a_zone_although_their_domains_have_different_limits()
+      throws Exception {
+    for (String domain : List.of("a", "b", "c", "d", "e")) {
+      sendMany("bulk", domain + ".mixed.example", 100);
+    }
+    sendMany("login", "f.mixed.example", 30);
+    int first = provider.awaitArrival("login0@f.mixed.example");
+
+    int last = provider.awaitArrival("login29@f.mixed.example");
+
+    // With one turn for each domain, the other account would have sent 150 messages.
+    assertThat(provider.received().subList(Math.min(first, last), last))
+        .filteredOn(message -> message.mailFrom().equals("app@bulk.example"))
+        .hasSizeLessThan(60);
   }
 
   @Test

@@ -14,7 +14,7 @@ public final class Flows {
 
   /** Returns the sender of a message. */
   public static Sender sender(Envelope envelope) {
-    return new Sender(MessageOwner.of(envelope).orElse(""), envelope.getSenderDomain());
+    return new Sender(envelope.getUser(), envelope.getSenderDomain());
   }
 
   /** Returns the flow of an open delivery. */

@@ -7,7 +7,6 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule.Action;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.AutomaticActionState;
 import java.time.Duration;
@@ -113,7 +112,7 @@ final class ActionTransitions {
             .setSite(action.getSite())
             .setSource(action.getSource())
             .setDomain(sender.domain())
-            .setAccount(AccountIds.name(sender.account()))
+            .setAccount(sender.userName())
             .setCategory(action.getRule().getCategory());
     return kind == ClusterEventKind.ACTION_ENDED
         ? event.setText(action.getEndedBy()).build()

@@ -381,7 +381,7 @@ public final class QueueBrowser {
     long all = 0;
     long own = 0;
     for (Shard shard : replicas.shards()) {
-      long queued = shard.domain(lane.zone(), lane.domain()).queued();
+      long queued = rows(shard).domain(lane.zone(), lane.domain()).queued();
       all += queued;
       own += shard.number() == number ? queued : 0;
     }

@@ -141,6 +141,17 @@ final class ClaimScheduler implements ShardEvents {
     }
   }
 
+  /** Frees the memory of suspended lanes that have no mail left. Called periodically. */
+  void dropEmptyLanes(Counters counters) {
+    lock.lock();
+    try {
+      // The event about a queued delivery follows the update of the counters.
+      rotation.dropSuspended(lane -> !counters.lanes().containsKey(lane));
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Sets for each node the zones whose receivers it does not reach. Called periodically. */
   void followSickNodes(Map<Integer, Set<String>> unreachedZones) {
     lock.lock();

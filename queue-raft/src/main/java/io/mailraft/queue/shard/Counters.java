@@ -119,7 +119,7 @@ final class Counters {
 
   private void addBytes(Lane lane, long change) {
     bytes.addAndGet(change);
-    String account = lane.flow().sender().account();
+    String account = lane.flow().sender().owner();
     if (!account.isEmpty()) {
       accountBytes.merge(
           account, change, (before, more) -> before + more == 0 ? null : before + more);

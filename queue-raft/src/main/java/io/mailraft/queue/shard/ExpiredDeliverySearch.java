@@ -7,7 +7,6 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.receiver.RetrySchedule;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.MessageId;
@@ -195,7 +194,7 @@ final class ExpiredDeliverySearch {
         // The message has ended since the row was read.
         return Long.MAX_VALUE;
       }
-      String account = AccountIds.name(lane.flow().sender().account());
+      String account = lane.flow().sender().userName();
       if (targets.find(Kind.ACCOUNT, account).isPresent()) {
         return Long.MAX_VALUE;
       }

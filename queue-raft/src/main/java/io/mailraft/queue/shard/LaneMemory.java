@@ -22,10 +22,13 @@ final class LaneMemory {
   private static final int LANE_BYTES = 400;
 
   /**
-   * An account can have this many times the memory that is still free, which leaves a third to
-   * others (Choudhury and Hahne, 1998).
+   * An account can have this many times the memory that is still free for due deliveries, which
+   * leaves a third to others (Choudhury and Hahne, 1998).
    */
   private static final int ACCOUNT_FACTOR = 2;
+
+  /** Accounts with at most this part of the memory can also use the room for new mail. */
+  private static final int SMALL_ACCOUNTS = 100;
 
   private static final int DOMAIN_CHARS_MAX = 255;
 
@@ -50,7 +53,11 @@ final class LaneMemory {
 
   /** Returns whether due deliveries can be queued. They leave a quarter of the room to new mail. */
   static boolean hasRoomForDue(Counters counters, long bytesMax) {
-    return counters.bytes() <= bytesMax / 4 * 3;
+    return counters.bytes() <= dueBytesMax(bytesMax);
+  }
+
+  private static long dueBytesMax(long bytesMax) {
+    return bytesMax / 4 * 3;
   }
 
   /**
@@ -76,7 +83,8 @@ final class LaneMemory {
       }
       long ofAccount =
           MessageOwner.of(record.getStoreMessage().getEnvelope()).map(counters::bytes).orElse(0L);
-      if (ofAccount / ACCOUNT_FACTOR >= bytesMax.getAsLong() - counters.bytes()) {
+      if (ofAccount > bytesMax.getAsLong() / SMALL_ACCOUNTS
+          && ofAccount / ACCOUNT_FACTOR >= dueBytesMax(bytesMax.getAsLong()) - counters.bytes()) {
         return CompletableFuture.failedFuture(
             new BusyException(Shard.TOO_MANY_DOMAINS + " of this account; wait or cancel mail"));
       }

@@ -387,6 +387,7 @@ final class ShardLeader implements AutoCloseable {
   private void requeue() throws InterruptedException {
     recordTimeIfAhead();
     scheduler.followSuspensions();
+    scheduler.dropEmptyLanes(stateMachine.counters());
     scheduler.followSickNodes(
         control.get().nodes().values().stream()
             .collect(

@@ -298,7 +298,7 @@ public final class ShardReader {
   }
 
   /** Returns the number of open deliveries from a zone to a domain. */
-  DeliveryCounts domain(String zone, String domain) {
+  public DeliveryCounts domain(String zone, String domain) {
     DeliveryCounts[] sum = {DeliveryCounts.ZERO};
     forEachLane(
         ShardKeys.domainFirst(zone, domain),
@@ -338,7 +338,7 @@ public final class ShardReader {
         ShardKeys.FIRST,
         ShardKeys.end(),
         (lane, row) -> {
-          if (lane.flow().sender().account().equals(account)) {
+          if (lane.flow().sender().owner().equals(account)) {
             zones.merge(lane.zone(), countsOf(row), DeliveryCounts::plus);
           }
         });

@@ -1,6 +1,5 @@
 package io.mailraft.queue.shard;
 
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.shard.row.Lane;
@@ -26,6 +25,6 @@ final class SuspensionFilter {
     SuspendedTargets now = source.get();
     return now.find(Kind.DOMAIN, lane.domain()).isPresent()
         || (now.hasAccounts()
-            && now.find(Kind.ACCOUNT, AccountIds.name(lane.flow().sender().account())).isPresent());
+            && now.find(Kind.ACCOUNT, lane.flow().sender().userName()).isPresent());
   }
 }

@@ -29,6 +29,9 @@ public final class WaitEstimator {
    */
   private static final int COUNTED_MAX = 2_000;
 
+  /** Lanes of a domain that are considered, which bounds the memory. */
+  private static final int LANES_MAX = 20_000;
+
   private final ReadView view;
   private final ToIntFunction<String> weights;
   private final long nowMillis;
@@ -85,7 +88,7 @@ public final class WaitEstimator {
             ShardKeys.domainFirst(of.zone(), of.domain()),
             ShardKeys.domainEnd(of.zone(), of.domain()),
             (lane, row) -> {
-              if (row.getQueued() > 0) {
+              if (row.getQueued() > 0 && lanes.size() < LANES_MAX) {
                 lanes.put(lane, row);
               }
             });
@@ -136,7 +139,7 @@ public final class WaitEstimator {
     }
     double part =
         (delivery.message().millis() - old.lastMillis)
-            / Math.max(1.0, young.lastMillis - old.lastMillis);
+            / (double) Math.max(1, young.lastMillis - old.lastMillis);
     return COUNTED_MAX + (long) (Math.clamp(part, 0, 1) * Math.max(0, queued - 2L * COUNTED_MAX));
   }
 

@@ -34,6 +34,11 @@ public record Reservations(Set<DomainPattern> patterns, Set<String> zones) {
     return Optional.empty();
   }
 
+  /** Returns whether all mail can enter a zone. The default zone is never reserved. */
+  public boolean isOpen(String zone) {
+    return !zones.contains(zone) || zone.equals("default");
+  }
+
   /** Returns whether all domains of a pattern are reserved. */
   boolean covers(DomainPattern pattern) {
     return patterns.contains(pattern) || hasWildcardAbove(pattern.domain());

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Queue of sites that wait for send permits of the same counters. Thread-safe. The lock of this
- * class is taken under zones' locks. Only the lock of {@link SendPermits} is taken under it.
+ * class is taken under zones' locks. Only the locks of {@link CounterTurns} and {@link SendPermits}
+ * are taken under it.
  *
  * <pre>
  *   open   -no permit is left-> closed, permits are requested
@@ -33,11 +34,12 @@ public final class SendPermitQueue {
   private static final Logger LOG = LoggerFactory.getLogger(SendPermitQueue.class);
   private static final int CALLED_FIRST = 4;
   private static final int CALLED_MAX = 256;
-  private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+  static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final List<String> counters;
   private final SendPermits permits;
+  private final CounterTurns turns;
   private final ScheduledExecutorService executor;
   private final FairQueue<Entry> waiting = new FairQueue<>();
   private final Map<Entry, Long> called = new LinkedHashMap<>();
@@ -47,12 +49,21 @@ public final class SendPermitQueue {
   private long requestedNanos;
   private int calledMax = CALLED_FIRST;
   private boolean halved;
+
+  /** Whether the queue is closed because a site of another queue has the turn. */
+  private boolean yielded;
+
   private boolean timerRunning;
 
   /** Number of entries of this queue; guarded by {@link SendPermitQueues}. */
   int entryCount;
 
-  SendPermitQueue(List<String> counters, SendPermits permits, ScheduledExecutorService executor) {
+  SendPermitQueue(
+      List<String> counters,
+      SendPermits permits,
+      CounterTurns turns,
+      ScheduledExecutorService executor) {
+    this.turns = turns;
     this.counters = counters;
     this.permits = permits;
     this.executor = executor;
@@ -146,9 +157,18 @@ public final class SendPermitQueue {
     if (!permitEntry.hasTurn && !fresh && !waiting.isEmpty()) {
       return 0;
     }
+    if (turns.yields(permitEntry, System.nanoTime())) {
+      closed = true;
+      yielded = true;
+      resumeAfter(CALL_NANOS);
+      return 0;
+    }
     int given = permits.take(counters, most);
     if (given < 0 || given > most) {
       throw new IllegalStateException("got " + given + " permits, requested " + most);
+    }
+    if (given > 0) {
+      turns.leave(permitEntry, true);
     }
     if (given < most) {
       closed = true;
@@ -162,6 +182,21 @@ public final class SendPermitQueue {
       }
     }
     return given;
+  }
+
+  /** Opens the queue again after a time, if it is closed because it has yielded. Takes no lock. */
+  void resumeAfter(long nanos) {
+    try {
+      var _ = executor.schedule(this::resume, nanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.trace("queue not resumed, the engine is stopping", e);
+    }
+  }
+
+  private synchronized void resume() {
+    if (yielded) {
+      onPermits();
+    }
   }
 
   private void halve() {
@@ -192,6 +227,10 @@ public final class SendPermitQueue {
     }
     permitEntry.claims = Math.max(1, most);
     claims += permitEntry.claims;
+    turns.join(permitEntry, next);
+    if (yielded) {
+      return;
+    }
     if (closed) {
       requestPermits();
     } else {
@@ -217,18 +256,21 @@ public final class SendPermitQueue {
   private synchronized void onPermits() {
     closed = false;
     halved = false;
+    yielded = false;
     requestedClaims = 0;
     callNext();
   }
 
   private synchronized void pass(Entry permitEntry) {
     if (called.remove(permitEntry) != null) {
+      turns.leave(permitEntry, false);
       callNext();
     }
   }
 
   private synchronized void leave(Entry permitEntry) {
     permitEntry.hasTurn = false;
+    turns.leave(permitEntry, false);
     if (waiting.remove(permitEntry)) {
       permitEntry.waits = false;
       claims -= permitEntry.claims;

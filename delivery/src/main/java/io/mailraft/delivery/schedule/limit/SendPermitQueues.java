@@ -13,6 +13,7 @@ import java.util.concurrent.ScheduledExecutorService;
  */
 public final class SendPermitQueues {
   private final SendPermits permits;
+  private final CounterTurns turns;
   private final ScheduledExecutorService executor;
   private final Map<List<String>, SendPermitQueue> queues = new HashMap<>();
 
@@ -21,6 +22,7 @@ public final class SendPermitQueues {
    */
   public SendPermitQueues(SendPermits permits, ScheduledExecutorService executor) {
     this.permits = permits;
+    this.turns = new CounterTurns(permits);
     this.executor = executor;
   }
 
@@ -29,7 +31,8 @@ public final class SendPermitQueues {
    */
   public synchronized SendPermitQueue.Entry permitEntry(List<String> counters, Runnable onTurn) {
     SendPermitQueue queue =
-        queues.computeIfAbsent(counters, names -> new SendPermitQueue(names, permits, executor));
+        queues.computeIfAbsent(
+            counters, names -> new SendPermitQueue(names, permits, turns, executor));
     queue.entryCount++;
     return new SendPermitQueue.Entry(queue, onTurn);
   }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +58,13 @@ public final class LaneRotation {
 
   private final Map<String, Zone> zones = new LinkedHashMap<>();
   private final Map<LimitScope, Group> limited = new HashMap<>();
+
+  /** Limited groups of senders, by the scope of their domain. */
+  private final Map<LimitScope, Set<Group>> ofSenders = new HashMap<>();
+
   private final Map<Lane, Group> groups = new HashMap<>();
   private final Set<Lane> suspended = new HashSet<>();
+  private int keptSuspended;
   private final Function<Lane, Optional<LimitScope>> limitOf;
   private final ToIntFunction<Flow> weights;
 
@@ -81,11 +87,25 @@ public final class LaneRotation {
     Zone zone = zone(lane.zone());
     Optional<LimitScope> scope = limitOf.apply(lane);
     Group group =
-        scope.isEmpty() ? zone.open : limited.computeIfAbsent(scope.get(), _ -> new Group(scope));
+        scope.isEmpty() ? zone.open : limited.computeIfAbsent(scope.get(), this::newGroup);
     group.lanes.add(lane, lane.flow(), weights.applyAsInt(lane.flow()));
     groups.put(lane, group);
     scope.ifPresent(this::unpark);
     any = true;
+  }
+
+  private Group newGroup(LimitScope scope) {
+    Group group = new Group(Optional.of(scope));
+    if (!scope.sender().isEmpty()) {
+      ofSenders.computeIfAbsent(scope.withoutSender(), _ -> new HashSet<>()).add(group);
+    }
+    return group;
+  }
+
+  private void removeGroup(LimitScope scope) {
+    Group group = limited.remove(scope);
+    ofSenders.computeIfPresent(
+        scope.withoutSender(), (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
   }
 
   private Zone zone(String name) {
@@ -102,7 +122,7 @@ public final class LaneRotation {
   public void leave(Lane lane) {
     Group group = groups.remove(lane);
     if (group != null && group.lanes.remove(lane) && group.lanes.isEmpty()) {
-      group.scope.ifPresent(limited::remove);
+      group.scope.ifPresent(this::removeGroup);
       park(group);
     }
   }
@@ -123,10 +143,19 @@ public final class LaneRotation {
     suspended.add(lane);
   }
 
+  /** Forgets suspended lanes whose mail is gone. Does nothing until their number has doubled. */
+  public void dropSuspended(Predicate<Lane> isGone) {
+    if (suspended.size() > 2 * keptSuspended) {
+      suspended.removeIf(isGone);
+      keptSuspended = suspended.size();
+    }
+  }
+
   /** Returns all suspended lanes to their groups, because a suspension has ended. */
   public void resumeAll() {
     List<Lane> resumed = List.copyOf(suspended);
     suspended.clear();
+    keptSuspended = 0;
     resumed.forEach(this::enter);
   }
 
@@ -139,13 +168,14 @@ public final class LaneRotation {
   }
 
   /**
-   * Returns the groups of a scope and of its domain to the rotation, because a node may have room
-   * for them.
+   * Returns all groups of the domain of a scope to the rotation, because a node may have room for
+   * them.
    */
   public void unpark(LimitScope scope) {
     if (!limited.isEmpty()) {
-      unpark(limited.get(scope));
       unpark(limited.get(scope.withoutSender()));
+      // A node without a limit for a sender counts its claims for the domain.
+      ofSenders.getOrDefault(scope.withoutSender(), Set.of()).forEach(this::unpark);
     }
   }
 
