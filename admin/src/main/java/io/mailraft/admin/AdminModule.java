@@ -154,7 +154,7 @@ public final class AdminModule {
             new SecretService(security.secrets()),
             new DkimKeyService(security.dkimKeys()),
             backups,
-            new SuppressionService(policy.suppressionList()),
+            new SuppressionService(policy.suppressionList(), policy.suppressionAccounts()),
             traffic,
             new WebhookService(webhooks, queue, context.clock()),
             new AccountService(

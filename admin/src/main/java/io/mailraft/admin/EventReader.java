@@ -213,6 +213,7 @@ final class EventReader {
     append(text, "source", event.getSource());
     append(text, "account", event.getAccount());
     append(text, "domain", event.getDomain());
+    append(text, "recipient", event.getRecipient());
     return text.isEmpty() ? event.getText() : text.append(": ").append(event.getText()).toString();
   }
 

@@ -13,6 +13,7 @@ import io.mailraft.api.admin.RemoveSuppressionsResponse;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.admin.SuppressionProblem;
 import io.mailraft.api.admin.SuppressionsGrpc;
+import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.policy.suppression.SuppressionList;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +24,10 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
   private static final int PAGE_DEFAULT = 1_000;
 
   private final SuppressionList list;
+  private final SuppressionAccounts accounts;
 
-  public SuppressionService(SuppressionList list) {
+  public SuppressionService(SuppressionList list, SuppressionAccounts accounts) {
+    this.accounts = accounts;
     this.list = list;
   }
 
@@ -34,7 +37,8 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
     respond(
         observer,
         () -> {
-          SuppressionList.Changed changed = list.add(checked(request.getEntriesList()));
+          SuppressionList.Changed changed =
+              list.add(accounts.withIds(checked(request.getEntriesList())), author());
           return AddSuppressionsResponse.newBuilder()
               .setAdded(changed.count())
               .addAllProblems(problems(changed.problems()))
@@ -48,12 +52,18 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
     respond(
         observer,
         () -> {
-          SuppressionList.Changed changed = list.remove(checked(request.getEntriesList()));
+          SuppressionList.Changed changed =
+              list.remove(accounts.withIds(checked(request.getEntriesList())), author());
           return RemoveSuppressionsResponse.newBuilder()
               .setRemoved(changed.count())
               .addAllProblems(problems(changed.problems()))
               .build();
         });
+  }
+
+  private SuppressionList.Author author() {
+    Caller caller = Caller.current();
+    return caller.adminPort() ? SuppressionList.Author.CLIENT : accounts.author(caller.name());
   }
 
   /** Checks the number of entries. If the caller has an account, it becomes their source. */
@@ -93,15 +103,17 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
       int limit = request.getLimit() == 0 ? PAGE_DEFAULT : request.getLimit();
       SuppressionList.Page page =
           list.list(
-              request.getOfAccount() ? Optional.of(request.getAccount()) : Optional.empty(),
+              request.getOfAccount()
+                  ? Optional.of(accounts.id(request.getAccount()))
+                  : Optional.empty(),
               request.getAfter(),
               Math.clamp(limit, 1, SuppressionList.PAGE_MAX));
-      page.entries().forEach(entry -> response.addEntries(entry.toProto()));
+      page.entries().forEach(entry -> response.addEntries(accounts.shown(entry)));
       response.setNext(page.next());
     } else {
       list.covering(request.getAddress())
           .orElseThrow(() -> new IllegalArgumentException("neither an address nor a domain"))
-          .forEach(entry -> response.addEntries(entry.toProto()));
+          .forEach(entry -> response.addEntries(accounts.shown(entry)));
     }
     return response.build();
   }

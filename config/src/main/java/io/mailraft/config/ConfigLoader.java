@@ -19,6 +19,7 @@ import io.mailraft.config.node.NodeConfig;
 import io.mailraft.config.node.QueueConfig;
 import io.mailraft.config.node.QueueReader;
 import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.problem.Setting;
@@ -111,6 +112,8 @@ public final class ConfigLoader {
     HttpConfig http =
         ListenerReader.http(root.section("http"), access.usersFile().isPresent(), smtp);
     Optional<MetricsConfig> metrics = ListenerReader.metrics(root.section("metrics"));
+    Optional<UnsubscribeListenerConfig> unsubscribeListener =
+        ListenerReader.unsubscribeListener(root);
     AdminConfig admin = ListenerReader.admin(root.section("admin"));
     DnsConfig dns = DeliveryReader.dns(root.section("dns"));
     DeliveryConfig delivery = DeliveryReader.delivery(root.section("delivery"));
@@ -130,6 +133,7 @@ public final class ConfigLoader {
             reportListener,
             http,
             metrics,
+            unsubscribeListener,
             admin,
             dns,
             document,

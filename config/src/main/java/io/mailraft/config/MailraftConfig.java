@@ -12,6 +12,7 @@ import io.mailraft.config.node.MetricsConfig;
 import io.mailraft.config.node.NodeConfig;
 import io.mailraft.config.node.QueueConfig;
 import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.zone.ZoneConfig;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,6 +28,7 @@ import java.util.Optional;
  * @param reportListener SMTP listener for bounces and complaints
  * @param http HTTP listener
  * @param metrics listener for metrics and health checks
+ * @param unsubscribeListener public listener for one-click unsubscriptions
  * @param admin gRPC admin listener
  * @param dns name servers
  * @param document initial cluster document
@@ -43,6 +45,7 @@ public record MailraftConfig(
     Optional<SmtpConfig> reportListener,
     HttpConfig http,
     Optional<MetricsConfig> metrics,
+    Optional<UnsubscribeListenerConfig> unsubscribeListener,
     AdminConfig admin,
     DnsConfig dns,
     ClusterDocumentSettings document,

@@ -27,6 +27,7 @@ import java.util.OptionalLong;
  * @param bornNanos {@link System#nanoTime} at which the message had the age 0
  * @param deadlineNanos {@link System#nanoTime} after which no attempt may begin; empty for no limit
  * @param addedHeader header fields that this attempt adds, each with its CRLF; usually empty
+ * @param list list that the message names; empty if none
  */
 public record MessageMetadata(
     String sender,
@@ -46,7 +47,8 @@ public record MessageMetadata(
     List<String> signingKeys,
     long bornNanos,
     OptionalLong deadlineNanos,
-    String addedHeader) {
+    String addedHeader,
+    Optional<MailingList> list) {
 
   public MessageMetadata {
     signingKeys = List.copyOf(signingKeys);
@@ -87,7 +89,8 @@ public record MessageMetadata(
         List.of(),
         bornNanos,
         OptionalLong.empty(),
-        "");
+        "",
+        Optional.empty());
   }
 
   /**
@@ -114,7 +117,8 @@ public record MessageMetadata(
         keys,
         bornNanos,
         deadlineNanos,
-        header);
+        header,
+        list);
   }
 
   /** Returns whether the content of both attempts is the same, for the same message. */

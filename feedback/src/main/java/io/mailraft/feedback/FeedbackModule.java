@@ -15,6 +15,9 @@ import io.mailraft.feedback.report.ReportRecipients;
 import io.mailraft.feedback.report.ReportRecorder;
 import io.mailraft.feedback.report.ReportSubmission;
 import io.mailraft.feedback.report.SignedReturnPaths;
+import io.mailraft.feedback.unsubscribe.UnsubscribeLinks;
+import io.mailraft.feedback.unsubscribe.UnsubscribeService;
+import io.mailraft.feedback.unsubscribe.UnsubscriptionRecorder;
 import io.mailraft.feedback.webhook.WebhookClient;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookSenders;
@@ -45,6 +48,8 @@ public final class FeedbackModule implements AutoCloseable {
   private final ZoneChooser sharedZones;
   private final NotificationSender notifications;
   private final ReportRecorder reports;
+  private final UnsubscribeLinks unsubscribeLinks;
+  private final UnsubscribeService unsubscribeService;
 
   /**
    * Creates the parts.
@@ -94,6 +99,12 @@ public final class FeedbackModule implements AutoCloseable {
             clock,
             context.metrics());
     this.reports = new ReportRecorder(queue, context.replies(), policy.automaticSuppression());
+    this.unsubscribeLinks =
+        new UnsubscribeLinks(
+            queue::settings, security.secrets(), policy.automaticSuppression(), clock);
+    this.unsubscribeService =
+        new UnsubscribeService(
+            unsubscribeLinks, new UnsubscriptionRecorder(queue, policy.automaticSuppression()));
   }
 
   /**
@@ -149,14 +160,28 @@ public final class FeedbackModule implements AutoCloseable {
     ComplaintEndpoint.register(server, api.shared(), reports);
   }
 
+  /** Returns the part of the path of claims that adds the fields for one-click unsubscribe. */
+  public UnsubscribeLinks unsubscribeLinks() {
+    return unsubscribeLinks;
+  }
+
+  /** Returns the service of the listener for unsubscriptions. */
+  public UnsubscribeService unsubscribeService() {
+    return unsubscribeService;
+  }
+
   /** Returns the commands of operators for webhooks. */
   public WebhookControl webhookControl() {
     return webhookControl;
   }
 
-  /** Reads the key of return paths. Call after the node has joined, and before it accepts mail. */
-  public void startReturnPaths() {
+  /**
+   * Reads the keys of return paths and unsubscribe links. Call after the node has joined, and
+   * before it accepts mail.
+   */
+  public void startKeys() {
     returnPaths.start(context.tasks());
+    unsubscribeLinks.start(context.tasks());
   }
 
   /** Starts webhooks, events about quotas, and notifications. The node must have joined. */

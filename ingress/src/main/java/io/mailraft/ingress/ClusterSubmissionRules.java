@@ -1,5 +1,6 @@
 package io.mailraft.ingress;
 
+import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.queue.Queue;
 import java.util.Optional;
@@ -25,6 +26,6 @@ final class ClusterSubmissionRules implements SubmissionRules {
 
   @Override
   public boolean offersUnsubscribe() {
-    return false;
+    return queue.settings().flatMap(ClusterDocumentSettings::unsubscribe).isPresent();
   }
 }

@@ -70,6 +70,7 @@ public final class HttpApi implements AutoCloseable {
     SuppressionAccess suppressionAccess =
         new SuppressionAccess(
             policy.suppressionList(),
+            policy.suppressionAccounts(),
             shared.access().cursors(),
             access.authenticator()::hasExternalAccounts,
             access::hasAccounts,

@@ -17,6 +17,7 @@ import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DeliverySettings;
@@ -182,8 +183,8 @@ public final class Node implements AutoCloseable {
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
     queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
     queue.health().faults().reportZonesWithoutSource(() -> delivery.zonesWithoutSource().keySet());
-    this.claimPath = policy.createClaimPath(delivery);
     this.feedback = new FeedbackModule(context, security, policy, returnPaths, delivery.dns());
+    this.claimPath = policy.createClaimPath(delivery, feedback.unsubscribeLinks()::addTo);
     this.admin =
         new AdminModule(
             context, security, policy, feedback, delivery, probes, Version.text(), sinkNotice());
@@ -331,7 +332,7 @@ public final class Node implements AutoCloseable {
     policy.start();
     IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
     security.startDkimTasks(background, delivery.dns(), directory.resolve("keys"));
-    feedback.startReturnPaths();
+    feedback.startKeys();
     ingress.start(tasks);
     admin.start();
     feedback.start();
@@ -360,6 +361,13 @@ public final class Node implements AutoCloseable {
     http = Optional.of(servers);
     if (config.metrics().isPresent()) {
       servers.openMetrics(config.metrics().get());
+    }
+    if (config.unsubscribeListener().isPresent()) {
+      UnsubscribeListenerConfig listener = config.unsubscribeListener().get();
+      servers.openUnsubscribe(
+          listener,
+          policy.access().security(listener.tls()).identity(),
+          feedback.unsubscribeService());
     }
     token.publish(config.admin().listen().host(), servers.adminPort());
     nodeMetrics.http(servers::connections);

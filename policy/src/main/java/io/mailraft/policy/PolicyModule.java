@@ -17,6 +17,7 @@ import io.mailraft.policy.hook.plugin.PluginFiles;
 import io.mailraft.policy.scan.ContentChecks;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.policy.suppression.SuppressionFilter;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.Queue;
@@ -32,6 +33,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** Creates and starts the parts of a node that decide about clients, messages and deliveries. */
 public final class PolicyModule implements AutoCloseable {
@@ -149,8 +151,11 @@ public final class PolicyModule implements AutoCloseable {
   /**
    * Creates the path of claims to the delivery engine: through the suppression list, then through
    * the hooks. Call before the queue is started.
+   *
+   * @param addFields adds header fields to the claims that are not suppressed
    */
-  public Consumer<List<Claim>> createClaimPath(DeliveryEngine delivery) {
+  public Consumer<List<Claim>> createClaimPath(
+      DeliveryEngine delivery, UnaryOperator<List<Claim>> addFields) {
     SuppressionFilter suppressed =
         new SuppressionFilter(
             suppressionList,
@@ -158,7 +163,8 @@ public final class PolicyModule implements AutoCloseable {
             matching -> delivery.returnWaiting(matching, SUPPRESSION_CHANGED),
             context.metrics());
     queue.entries().onChange(SuppressionList.NAMESPACE, suppressed);
-    return claims -> deliveryHooks.offer(suppressed.filter(claims), delivery::offer);
+    return claims ->
+        deliveryHooks.offer(addFields.apply(suppressed.filter(claims)), delivery::offer);
   }
 
   /**
@@ -194,6 +200,11 @@ public final class PolicyModule implements AutoCloseable {
   /** Returns the suppression list. */
   public SuppressionList suppressionList() {
     return suppressionList;
+  }
+
+  /** Returns the names of the accounts in the suppression list. */
+  public SuppressionAccounts suppressionAccounts() {
+    return new SuppressionAccounts(access.authenticator());
   }
 
   /** Returns the receiver of outcomes, which passes them to the hooks and to the queue. */

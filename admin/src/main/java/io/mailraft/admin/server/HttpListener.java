@@ -16,7 +16,9 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.admin.console.ConsoleFiles;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.MetricsConfig;
+import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.ingress.http.HttpAuthenticator;
 import io.mailraft.ingress.http.JsonErrorHandler;
@@ -52,7 +54,8 @@ import java.util.function.Supplier;
 
 /**
  * Server of the HTTP listener: access checks, health checks, metrics, and the registered API calls.
- * The listener for metrics is the same server without accounts, calls and the web console.
+ * The listener for metrics is the same server without accounts, calls and the web console. The
+ * listener for unsubscriptions shares only the limits on connections.
  */
 final class HttpListener {
   private static final MediaType METRICS =
@@ -66,6 +69,9 @@ final class HttpListener {
   private static final Duration QUIET = Duration.ofMillis(50);
 
   private static final Duration REQUESTS_GRACE = Duration.ofSeconds(3);
+
+  /** Strangers get fewer connections than clients of the API, because both share the heap. */
+  private static final long HEAP_PER_PUBLIC_CONNECTION = 1 << 20;
 
   private final HttpConfig config;
   private final ListenerSecurity security;
@@ -85,6 +91,24 @@ final class HttpListener {
     this.security = ListenerSecurity.NONE;
     this.accountsOnly = !metrics.listen().isLoopback() && metrics.allow().isEmpty();
     this.metricsOnly = true;
+  }
+
+  /** Creates the listener for unsubscriptions, for {@link #publicServer}. */
+  HttpListener(UnsubscribeListenerConfig listener, Optional<TlsIdentity> identity) {
+    this(
+        new HttpConfig(
+            listener.listen(),
+            List.of(),
+            false,
+            listener.proxies(),
+            ListenerAuth.OPTIONAL,
+            listener.tls(),
+            Set.of(),
+            false,
+            false,
+            false,
+            Set.of()),
+        new ListenerSecurity(Optional.empty(), identity));
   }
 
   HttpListener(HttpConfig config, ListenerSecurity security) {
@@ -112,6 +136,35 @@ final class HttpListener {
   Server server(
       PrometheusMeterRegistry metrics, NodeHealth health, Consumer<ServerBuilder> routes) {
     ServerBuilder server =
+        builder(new ConnectionAdmission(config)).errorHandler(new JsonErrorHandler());
+    guard(server);
+    server
+        .service(ALIVE, (context, request) -> liveness(health.stall()))
+        .service(READY, (context, request) -> readiness(context, health))
+        .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS).decorate(HttpListener::checkReadsMetrics));
+    if (!metricsOnly) {
+      new ConsoleFiles().register(server);
+    }
+    routes.accept(server);
+    return server.build();
+  }
+
+  /**
+   * Builds a server that passes all requests of all clients to one service, without starting it.
+   */
+  Server publicServer(HttpService service, Consumer<ServerBuilder> customizer) {
+    int connections =
+        Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_PER_PUBLIC_CONNECTION, 64, 1024);
+    ServerBuilder server =
+        builder(new ConnectionAdmission(config, connections))
+            .serviceUnder("/", service)
+            .decorator(new OpenResponseLimit());
+    customizer.accept(server);
+    return server.build();
+  }
+
+  private ServerBuilder builder(ConnectionAdmission admission) {
+    ServerBuilder server =
         Server.builder()
             .meterRegistry(new CompositeMeterRegistry())
             // Bodies are streamed. The code that reads them enforces the size and time limits.
@@ -124,7 +177,7 @@ final class HttpListener {
             .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
             .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
             .childChannelPipelineCustomizer(HelloTimer::cancelOnClose)
-            .childChannelPipelineCustomizer(new ConnectionAdmission(config)::admit)
+            .childChannelPipelineCustomizer(admission::admit)
             .childChannelPipelineCustomizer(FramingCheck::addTo)
             .childChannelPipelineCustomizer(ReadTurns::addTo)
             .childChannelPipelineCustomizer(BodyPieces::addTo)
@@ -135,23 +188,11 @@ final class HttpListener {
             .gracefulShutdownTimeout(QUIET, REQUESTS_GRACE)
             .disableServerHeader()
             .blockingTaskExecutor(HttpServers.blockingExecutor("http-"), true)
-            .errorHandler(new JsonErrorHandler())
             .clientAddressSources(ClientAddressSource.ofHeader(HttpHeaderNames.X_FORWARDED_FOR))
             .clientAddressTrustedProxyFilter(this::isProxy)
             .clientAddressMapper(this::clientAddress);
     bind(server);
-    guard(server);
-    server
-        .service(ALIVE, (context, request) -> liveness(health.stall()))
-        .service(READY, (context, request) -> readiness(context, health))
-        .service(
-            SCRAPE,
-            new SharedResponse(metrics::scrape, METRICS).decorate(HttpListener::checkReadsMetrics));
-    if (!metricsOnly) {
-      new ConsoleFiles().register(server);
-    }
-    routes.accept(server);
-    return server.build();
+    return server;
   }
 
   private void bind(ServerBuilder server) {

@@ -4,16 +4,19 @@ import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MetricsConfig;
+import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.ListenerSecurity;
+import io.mailraft.security.auth.TlsIdentity;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -27,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -34,7 +38,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The HTTP listener, the admin listener and the listener for metrics of a node. */
+/**
+ * The HTTP listener, the admin listener, and the listeners for metrics and unsubscriptions of a
+ * node.
+ */
 public final class HttpServers implements AutoCloseable {
   /** HTTP/2 limits. They bound what a client can make the server store for one connection. */
   static final int STREAM_WINDOW_BYTES = 64 << 10;
@@ -48,7 +55,7 @@ public final class HttpServers implements AutoCloseable {
   private final Server http;
   private final Server admin;
   private final Function<MetricsConfig, Server> metricsServers;
-  private volatile Optional<Server> metricsOnly = Optional.empty();
+  private final List<Server> optional = new CopyOnWriteArrayList<>();
 
   /**
    * Binds both listeners.
@@ -94,8 +101,22 @@ public final class HttpServers implements AutoCloseable {
    */
   public void openMetrics(MetricsConfig config) throws IOException {
     Server server = metricsServers.apply(config);
-    metricsOnly = Optional.of(server);
+    optional.add(server);
     start(server, config.listen(), "metrics.listen");
+  }
+
+  /**
+   * Binds the public listener for unsubscriptions.
+   *
+   * @param service answers all requests
+   * @throws IOException if the address cannot be bound; the message names it
+   */
+  public void openUnsubscribe(
+      UnsubscribeListenerConfig config, Optional<TlsIdentity> identity, HttpService service)
+      throws IOException {
+    Server server = new HttpListener(config, identity).publicServer(service, this::trackClients);
+    optional.add(server);
+    start(server, config.listen(), "unsubscribeListener.listen");
   }
 
   private void trackClients(ServerBuilder server) {
@@ -190,11 +211,9 @@ public final class HttpServers implements AutoCloseable {
   /** Starts to close all listeners. Netty's threads need two seconds without events to end. */
   public CompletableFuture<Void> closeAsync() {
     return CompletableFuture.allOf(
-        http.closeAsync(),
-        admin.closeAsync(),
-        metricsOnly
+        Stream.concat(Stream.of(http, admin), optional.stream())
             .map(Server::closeAsync)
-            .orElseGet(() -> CompletableFuture.completedFuture(null)));
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   @Override

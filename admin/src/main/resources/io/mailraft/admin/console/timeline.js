@@ -18,6 +18,7 @@ const TITLES = {
   prioritized: (event) => `Priority changed to ${event.priority}`,
   notified: (event) => html`Sender notified: ${event.about}`,
   complained: () => "Marked as spam by the recipient",
+  unsubscribed: () => "Unsubscribed by the recipient",
   "bounce-reported": () => "Bounce reported after the delivery",
   "report-received": () => "Report received",
   incident: () => "A node crashed or stalled during the attempt",

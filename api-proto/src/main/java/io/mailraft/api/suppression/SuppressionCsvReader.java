@@ -25,9 +25,9 @@ import java.util.TreeMap;
  * Reader of suppression entries from CSV, or from a list with one address per line.
  *
  * <p>A first line with the column {@code address} or {@code email} names the columns. The columns
- * {@code account}, {@code reason}, {@code source}, {@code since} (or {@code created}, {@code
- * created_at}) and {@code until} are optional, and others are ignored. So exports of other mail
- * services can be read.
+ * {@code account}, {@code list}, {@code reason}, {@code source}, {@code since} (or {@code created},
+ * {@code created_at}) and {@code until} are optional, and others are ignored. So exports of other
+ * mail services can be read.
  */
 public final class SuppressionCsvReader implements AutoCloseable {
   /** Limit of one field. A longer one has a quote without an end. */
@@ -41,19 +41,31 @@ public final class SuppressionCsvReader implements AutoCloseable {
 
   private static final Map<String, Column> NAMES =
       Map.of(
-          "address", Column.ADDRESS,
-          "email", Column.ADDRESS,
-          "account", Column.ACCOUNT,
-          "reason", Column.REASON,
-          "source", Column.SOURCE,
-          "since", Column.SINCE,
-          "created", Column.SINCE,
-          "created_at", Column.SINCE,
-          "until", Column.UNTIL);
+          "address",
+          Column.ADDRESS,
+          "email",
+          Column.ADDRESS,
+          "account",
+          Column.ACCOUNT,
+          "list",
+          Column.LIST,
+          "reason",
+          Column.REASON,
+          "source",
+          Column.SOURCE,
+          "since",
+          Column.SINCE,
+          "created",
+          Column.SINCE,
+          "created_at",
+          Column.SINCE,
+          "until",
+          Column.UNTIL);
 
   private enum Column {
     ADDRESS,
     ACCOUNT,
+    LIST,
     REASON,
     SOURCE,
     SINCE,
@@ -174,6 +186,7 @@ public final class SuppressionCsvReader implements AutoCloseable {
       case ADDRESS -> entry.setAddress(value);
       case ACCOUNT ->
           entry.setAccount(value.equals(SuppressionCsvWriter.ALL_ACCOUNTS) ? "" : value);
+      case LIST -> entry.setList(value);
       case REASON -> entry.setReason(value);
       case SOURCE -> entry.setSource(value);
       case SINCE -> entry.setSinceMillis(millis(value));

@@ -19,7 +19,7 @@ public final class SuppressionCsvWriter {
   /** Writes the line with the names of the columns. */
   public SuppressionCsvWriter(Writer out) throws IOException {
     this.csv = CsvWriter.builder().lineDelimiter(LineDelimiter.LF).build(out);
-    write("address", "account", "reason", "source", "since", "until");
+    write("address", "account", "reason", "source", "since", "until", "list");
   }
 
   /** Writes an entry. */
@@ -30,7 +30,8 @@ public final class SuppressionCsvWriter {
         entry.getReason(),
         entry.getSource(),
         time(entry.getSinceMillis()),
-        time(entry.getUntilMillis()));
+        time(entry.getUntilMillis()),
+        entry.getList());
   }
 
   private void write(String... fields) throws IOException {

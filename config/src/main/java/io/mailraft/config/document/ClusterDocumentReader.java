@@ -3,6 +3,7 @@ package io.mailraft.config.document;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.feedback.UnsubscribeSettings;
 import io.mailraft.config.hook.HookReader;
 import io.mailraft.config.hook.WebhookReader;
 import io.mailraft.config.problem.ConfigProblems;
@@ -50,6 +51,7 @@ public final class ClusterDocumentReader {
             notifications(root.section("notifications"), root.section("mailerDaemon")),
             SuppressionSettings.read(root.section("suppression")),
             ReportSettings.read(root, zones.keySet()),
+            UnsubscribeSettings.read(root.section("unsubscribe")),
             HookReader.read(root.section("hooks"), zones.keySet()),
             RewritingReader.read(root.section("rewriting"), zones.keySet()));
     NextZoneCheck.check(settings, root);

@@ -3,6 +3,7 @@ package io.mailraft.config.document;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.feedback.UnsubscribeSettings;
 import io.mailraft.config.hook.ContentCheck;
 import io.mailraft.config.hook.HookSettings;
 import io.mailraft.config.hook.Webhooks;
@@ -46,6 +47,7 @@ import java.util.stream.Stream;
  * @param notifications settings of delivery status notifications
  * @param suppression when entries are added to the suppression list automatically
  * @param reports signed return paths; empty if mail keeps its envelope sender
+ * @param unsubscribe one-click unsubscribe; empty if messages cannot name a list
  * @param hooks programs that decide about mail
  * @param rewriting changes of accepted mail
  */
@@ -61,6 +63,7 @@ public record ClusterDocumentSettings(
     NotificationSettings notifications,
     SuppressionSettings suppression,
     Optional<ReportSettings> reports,
+    Optional<UnsubscribeSettings> unsubscribe,
     HookSettings hooks,
     Rewriting rewriting) {
   /** Default of {@code blocklistPause}. */
@@ -93,6 +96,7 @@ public record ClusterDocumentSettings(
         notifications,
         suppression,
         reports,
+        unsubscribe,
         hooks,
         rewriting);
   }
@@ -155,6 +159,7 @@ public record ClusterDocumentSettings(
         List.of(),
         NotificationSettings.DEFAULT,
         SuppressionSettings.NONE,
+        Optional.empty(),
         Optional.empty(),
         HookSettings.NONE,
         Rewriting.NONE);

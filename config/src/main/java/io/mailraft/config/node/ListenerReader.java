@@ -238,6 +238,21 @@ public final class ListenerReader {
     return listen.map(address -> new MetricsConfig(address, allow));
   }
 
+  /** Reads the listener for unsubscriptions; empty if there is no such section. */
+  public static Optional<UnsubscribeListenerConfig> unsubscribeListener(YamlSection root) {
+    YamlSection section = root.section("unsubscribeListener");
+    HostPort listen =
+        section.value("listen", new HostPort("127.0.0.1", 8081), ListenerReader::listen);
+    List<Cidr> proxies = section.list("proxies", List.of(), NETWORKS_MAX, Cidr::parse);
+    YamlSection tlsSection = section.section("tls");
+    Optional<ListenerCertificate> tls = AccessReader.tls(section, tlsSection);
+    tlsSection.end();
+    section.end();
+    return root.has("unsubscribeListener")
+        ? Optional.of(new UnsubscribeListenerConfig(listen, proxies, tls))
+        : Optional.empty();
+  }
+
   public static AdminConfig admin(YamlSection section) {
     AdminConfig admin =
         new AdminConfig(

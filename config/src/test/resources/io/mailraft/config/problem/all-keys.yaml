@@ -91,6 +91,7 @@ notifications: { default: [failure], delayAfter: 4h }
 mailerDaemon: { name: Mail Delivery, address: mailer-daemon@example.com, postmaster: postmaster@example.com }
 suppression: { unknownRecipients: 90d, complaints: 3650d, maxEntriesPerAccount: 5000, maxEntriesForAllMail: 50000 }
 reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [bulk], forwardToSender: false }
+unsubscribe: { url: "https://unsubscribe.example.com" }
 hooks:
   checks:
     virus: { milter: "unix:/run/clamav/milter.sock" }

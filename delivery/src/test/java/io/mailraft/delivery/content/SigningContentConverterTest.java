@@ -92,7 +92,8 @@ class SigningContentConverterTest {
             List.of(),
             0,
             OptionalLong.empty(),
-            "");
+            "",
+            Optional.empty());
     return new Claim(
         id,
         1,

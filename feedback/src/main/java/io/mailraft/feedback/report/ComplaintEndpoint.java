@@ -35,7 +35,7 @@ import java.util.Optional;
 
 /**
  * POST /v1/messages/{id}/complaint: records a complaint that the operator's application has
- * received, for example by a one-click unsubscription (RFC 8058).
+ * received, for example at its own URL for unsubscriptions.
  */
 public final class ComplaintEndpoint implements BlockingCalls.Call {
   private static final int BODY_BYTES_MAX = 4 << 10;

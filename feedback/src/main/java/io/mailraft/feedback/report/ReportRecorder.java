@@ -2,7 +2,6 @@ package io.mailraft.feedback.report;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
@@ -13,9 +12,9 @@ import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.ListedDelivery;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplyCategories;
@@ -92,16 +91,14 @@ public final class ReportRecorder {
         ReplyCategories.name(category),
         report.reply(),
         known ? "" : ", timeline deleted");
-    String account = MessageOwner.userName(message.envelope());
+    String account = SuppressionAccounts.of(message.envelope());
     boolean unknown =
         isFinalRecipient(delivery, report)
             && refusal.filter(found -> found.unknownRecipients().contains(recipient)).isPresent();
-    Optional<Suppression> entry =
-        report.kind() == ReportKind.COMPLAINT_REPORT
-            ? suppression.complaint(recipient, account, id)
-            : unknown ? suppression.unknownRecipient(recipient, account, id) : Optional.empty();
-    if (entry.isPresent()) {
-      suppression.add(List.of(entry.get()));
+    if (report.kind() == ReportKind.COMPLAINT_REPORT) {
+      suppression.addComplaint(recipient, account, id);
+    } else if (unknown) {
+      suppression.add(suppression.unknownRecipient(recipient, account, id).stream().toList());
     }
   }
 

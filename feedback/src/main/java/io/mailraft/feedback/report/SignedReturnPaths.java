@@ -8,17 +8,13 @@ import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.SendingPolicy;
+import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretStore;
-import io.mailraft.security.secrets.SecretsUnavailableException;
-import java.io.IOException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Return paths that identify deliveries (VERP), signed with a key that all nodes share.
@@ -30,23 +26,15 @@ public final class SignedReturnPaths implements ReturnPaths {
   /** Name of the secret with the key. */
   static final String SECRET = "return-path-key";
 
-  private static final Logger LOG = LoggerFactory.getLogger(SignedReturnPaths.class);
-  private static final int KEY_BYTES = 32;
-  private static final Duration KEY_CHECK_INTERVAL = Duration.ofSeconds(2);
-  private static final int FAILURES_LOGGED = 10;
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
 
   /** Validity from the time at which the message was to be sent. Complaints can take weeks. */
   private static final int VALID_DAYS = 60;
 
   private final CurrentSettings document;
-  private final SecretStore secrets;
+  private final GeneratedKey key;
   private final InstantSource clock;
   private final Function<String, SendingPolicy> accounts;
-  private volatile Optional<byte[]> key = Optional.empty();
-
-  /** Rounds in which the key could not be read. Nodes that have just started need a few. */
-  private int failures;
 
   /**
    * @param document current cluster document; empty before the node has read one
@@ -59,44 +47,32 @@ public final class SignedReturnPaths implements ReturnPaths {
       Function<String, SendingPolicy> accounts) {
     this.accounts = accounts;
     this.document = document;
-    this.secrets = secrets;
+    this.key =
+        new GeneratedKey(
+            secrets, SECRET, "mail has no signed return paths, so reports cannot be assigned");
     this.clock = clock;
   }
 
   /** Starts to watch the key. The node must have joined its cluster. */
   public void start(PeriodicTasks tasks) {
     refresh();
-    tasks.every("return-path-key", KEY_CHECK_INTERVAL, KEY_CHECK_INTERVAL, this::refresh);
+    tasks.every(
+        "return-path-key",
+        GeneratedKey.REFRESH_INTERVAL,
+        GeneratedKey.REFRESH_INTERVAL,
+        this::refresh);
   }
 
   private void refresh() {
-    if (document.get().flatMap(ClusterDocumentSettings::reports).isEmpty()) {
-      return;
-    }
-    try {
-      Optional<byte[]> stored = secrets.get(SECRET);
-      if (stored.isEmpty()) {
-        byte[] created = new byte[KEY_BYTES];
-        new SecureRandom().nextBytes(created);
-        secrets.create(SECRET, created);
-        stored = secrets.get(SECRET);
-      }
-      key = stored;
-      failures = 0;
-    } catch (IOException | SecretsUnavailableException | RuntimeException e) {
-      key = Optional.empty();
-      failures++;
-      if (failures == FAILURES_LOGGED) {
-        LOG.warn(
-            "mail has no signed return paths, so reports cannot be assigned: {}", e.getMessage());
-      }
+    if (document.get().flatMap(ClusterDocumentSettings::reports).isPresent()) {
+      key.refresh(true);
     }
   }
 
   @Override
   public Optional<String> of(Claim claim) {
     Optional<ReportSettings> current = document.get().flatMap(now -> settings(now, claim.zone()));
-    Optional<byte[]> signing = key;
+    Optional<byte[]> signing = key.get();
     if (current.isEmpty()
         || signing.isEmpty()
         || claim.isProbe()
@@ -145,7 +121,7 @@ public final class SignedReturnPaths implements ReturnPaths {
     if (!ReturnPath.PATTERN.matcher(localPart).matches()) {
       return Validity.FORGED;
     }
-    Optional<byte[]> verifying = key;
+    Optional<byte[]> verifying = key.get();
     if (verifying.isEmpty()) {
       return Validity.UNKNOWN;
     }
@@ -165,6 +141,7 @@ public final class SignedReturnPaths implements ReturnPaths {
    * @param text in lower case
    */
   Optional<ReturnPath> find(String text) {
-    return key.flatMap(verifying -> ReturnPath.find(text, verifying, found -> !isExpired(found)));
+    return key.get()
+        .flatMap(verifying -> ReturnPath.find(text, verifying, found -> !isExpired(found)));
   }
 }

@@ -13,6 +13,7 @@ import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
+import io.mailraft.delivery.MailingList;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
@@ -141,7 +142,10 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
             .toList(),
         System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(delivery.ageMillis()),
         deadlineNanos(delivery),
-        "");
+        "",
+        Optional.of(envelope.getUnsubscribeList())
+            .filter(name -> !name.isEmpty())
+            .map(name -> new MailingList(name, envelope.getOwnUnsubscribe())));
   }
 
   private static OptionalLong deadlineNanos(ClaimedDelivery delivery) {

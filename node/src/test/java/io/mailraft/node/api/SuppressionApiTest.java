@@ -93,8 +93,8 @@ class SuppressionApiTest extends SendApiCase {
     assertThat(openApi.checked("post", CSV, answer).body())
         .contains("\"added\":2", "\"skipped\":2", "\"line\":3");
     assertThat(call("GET", CSV, "", "").body())
-        .startsWith("address,account,reason,source,since,until\n")
-        .contains("ann@csv.example,*,import,", ",2023-11-14T22:13:20Z,\n");
+        .startsWith("address,account,reason,source,since,until,list\n")
+        .contains("ann@csv.example,*,import,", ",2023-11-14T22:13:20Z,,\n");
     assertThat(call("POST", CSV, "text/plain", "cyd@csv.example\r\n\r\n").body())
         .contains("\"added\":1");
     assertThat(json("GET", LIST + "?limit=1", "")).contains("\"next\"");

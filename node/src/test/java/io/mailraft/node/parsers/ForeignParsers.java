@@ -29,6 +29,7 @@ import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.delivery.tls.TlsParsers;
 import io.mailraft.feedback.notification.NotificationParsers;
 import io.mailraft.feedback.report.ReportParsers;
+import io.mailraft.feedback.unsubscribe.UnsubscribeParsers;
 import io.mailraft.feedback.webhook.WebhookResponse;
 import io.mailraft.ingress.http.HttpParsers;
 import io.mailraft.ingress.http.resend.ResendParsers;
@@ -250,6 +251,11 @@ final class ForeignParsers {
             .example("Return-Path: <" + ReportParsers.signedReturnPath() + "@example.com>")
             .special("-0 ", "bounce-…")
             .shapes("«bounce-»", "«bounce-0123456789abcdef00-1-1-0123456789abcdef0123 »"),
+        ofText("unsubscribe-token", UnsubscribeParsers::token)
+            .covers("UnsubscribeToken")
+            .example(UnsubscribeParsers.sealedToken())
+            .special("-_=A", "…")
+            .shapes("«AAAA»"),
         ofText("srs-address", SrsParsers::address)
             .covers("SrsAddress")
             .example("SRS0=abcd=AA=example.com=a")

@@ -46,7 +46,7 @@ class ParserListTest {
           "resources of the program",
           "Phrase ReplyRules AdminOpenApi",
           "rows that nodes have stored",
-          "Namespace EndedRow NotificationTable TimelineTable",
+          "Namespace EndedRow NotificationTable TimelineTable flow.Flow flow.Sender flow.Priority",
           "records that StateMachineFuzzTest covers",
           "QuotaCounter MemberList",
           "stored messages, which they pass to HeaderSectionEnd and HeaderFields",

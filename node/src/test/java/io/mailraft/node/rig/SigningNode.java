@@ -9,8 +9,12 @@ import io.mailraft.api.AdminTokenFiles;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddDkimKeyRequest;
+import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.DkimKeyInfo;
 import io.mailraft.api.admin.DkimKeysGrpc;
+import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.admin.GetDocumentRequest;
+import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetAccountRequest;
@@ -181,6 +185,30 @@ public final class SigningNode implements AutoCloseable {
     return admin.call(AccountsGrpc.getSetAccountMethod(), request, TIMEOUT);
   }
 
+  public void remove(String account) throws Exception {
+    var _ =
+        admin.call(
+            AccountsGrpc.getRemoveAccountMethod(),
+            RemoveAccountRequest.newBuilder().setName(account).build(),
+            TIMEOUT);
+  }
+
+  /** Returns the text of the cluster document. */
+  public String document() throws Exception {
+    return admin
+        .call(
+            DocumentsGrpc.getGetDocumentMethod(), GetDocumentRequest.getDefaultInstance(), TIMEOUT)
+        .getYaml();
+  }
+
+  public void apply(String document) throws Exception {
+    var _ =
+        admin.call(
+            DocumentsGrpc.getApplyDocumentMethod(),
+            ApplyDocumentRequest.newBuilder().setYaml(document).setAuthor("test").build(),
+            TIMEOUT);
+  }
+
   private static String base64(String text) {
     return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }
@@ -231,13 +259,37 @@ public final class SigningNode implements AutoCloseable {
    * @param body JSON with single quotes, or a message; empty for GET
    */
   public HttpResponse<String> http(String login, String path, String body) {
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port(Port.HTTP) + path));
+    HttpRequest.Builder request = request(path);
     if (!body.isEmpty()) {
       request
           .header("Content-Type", path.equals("/send-raw") ? "message/rfc822" : "application/json")
           .POST(BodyPublishers.ofString(body.replace('\'', '"')));
     }
+    return send(login, request);
+  }
+
+  public HttpResponse<String> delete(String login, String path) {
+    return send(login, request(path).DELETE());
+  }
+
+  public HttpResponse<String> patch(String login, String path, String json) {
+    return send(
+        login,
+        request(path)
+            .header("Content-Type", "application/json")
+            .method("PATCH", BodyPublishers.ofString(json)));
+  }
+
+  public HttpResponse<String> postCsv(String login, String path, String csv) {
+    return send(
+        login, request(path).header("Content-Type", "text/csv").POST(BodyPublishers.ofString(csv)));
+  }
+
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port(Port.HTTP) + path));
+  }
+
+  private HttpResponse<String> send(String login, HttpRequest.Builder request) {
     if (!login.isEmpty()) {
       request.header("Authorization", "Basic " + base64(login + ":" + PASSWORD));
     }

@@ -72,6 +72,12 @@ public final class SuppressionCommand extends AdminCommand {
     private String account = "";
 
     @Option(
+        names = "--list",
+        paramLabel = "NAME",
+        description = "List of the account whose mail is not sent there (default: any mail).")
+    private String list = "";
+
+    @Option(
         names = "--reason",
         paramLabel = "TEXT",
         description = "Reason, which senders see in the refusal.")
@@ -85,7 +91,11 @@ public final class SuppressionCommand extends AdminCommand {
 
     private Suppression entry(BaseCommand command, String source) {
       Suppression.Builder entry =
-          Suppression.newBuilder().setAccount(account).setReason(reason).setSource(source);
+          Suppression.newBuilder()
+              .setAccount(account)
+              .setList(list)
+              .setReason(reason)
+              .setSource(source);
       if (!expire.isEmpty()) {
         Duration time = command.duration("--expire", expire);
         // Wall clock, because the entry ends at a time of the calendar.
@@ -97,7 +107,7 @@ public final class SuppressionCommand extends AdminCommand {
 
   @Command(
       name = "add",
-      description = "Adds entries, or replaces those with the same address and account.")
+      description = "Adds entries, or replaces those with the same address, account and list.")
   int add(
       @Parameters(paramLabel = "ADDRESS", arity = "1..*", description = "Addresses or domains.")
           List<String> addresses,
@@ -133,6 +143,11 @@ public final class SuppressionCommand extends AdminCommand {
               paramLabel = "NAME",
               description = "Account of the entries (default: entries for all mail).")
           Optional<String> account,
+      @Option(
+              names = "--list",
+              paramLabel = "NAME",
+              description = "List of the entries (default: entries without a list).")
+          Optional<String> list,
       @Mixin ReasonOption reason)
       throws AdminException, IOException {
     if (file.isPresent() != (addresses == null || addresses.isEmpty())) {
@@ -141,6 +156,7 @@ public final class SuppressionCommand extends AdminCommand {
     Suppression entry =
         Suppression.newBuilder()
             .setAccount(account.orElse(""))
+            .setList(list.orElse(""))
             .setSource(CurrentUser.name())
             .build();
     Changes changes = new Changes("removed");
@@ -169,7 +185,9 @@ public final class SuppressionCommand extends AdminCommand {
       left.addAllEntries(rpc(SuppressionsGrpc.getListMethod(), request).getEntriesList());
     }
     if (left.getEntriesCount() > 0) {
-      out().println("Other entries still apply. To remove those of an account, set --account.");
+      out()
+          .println(
+              "Other entries still apply. To remove those of an account, set --account; for a list, also --list.");
       print(left.build(), "");
     }
   }
@@ -212,7 +230,7 @@ public final class SuppressionCommand extends AdminCommand {
   @Command(
       name = "import",
       description = {
-        "Adds the entries of a file: CSV with the columns address, account, reason, source, since"
+        "Adds the entries of a file: CSV with the columns address, account, list, reason, source, since"
             + " and until, of which only address is required; or one address per line.",
         "Invalid lines are skipped and printed. After a failure, the import can be repeated."
       })
@@ -365,7 +383,8 @@ public final class SuppressionCommand extends AdminCommand {
             return;
           }
           ConsoleText.Table table =
-              new ConsoleText.Table("ADDRESS", "ACCOUNT", "REASON", "SOURCE", "SINCE", "UNTIL");
+              new ConsoleText.Table(
+                  "ADDRESS", "ACCOUNT", "REASON", "SOURCE", "SINCE", "UNTIL", "LIST");
           for (Suppression entry : page.getEntriesList()) {
             table.row(
                 entry.getAddress(),
@@ -375,7 +394,8 @@ public final class SuppressionCommand extends AdminCommand {
                 entry.getReason(),
                 entry.getSource(),
                 ConsoleText.time(entry.getSinceMillis()),
-                entry.getUntilMillis() == 0 ? "" : ConsoleText.time(entry.getUntilMillis()));
+                entry.getUntilMillis() == 0 ? "" : ConsoleText.time(entry.getUntilMillis()),
+                entry.getList());
           }
           table.print(out);
         });

@@ -3,10 +3,12 @@ package io.mailraft.policy.suppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
+import io.mailraft.policy.suppression.SuppressionList.Author;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.task.PeriodicTasks;
@@ -26,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Adds unknown recipients and complaints to the suppression list, if the cluster document says so.
- * On the leader of the control group, also removes entries that have ended.
+ * Always adds unsubscriptions. On the leader of the control group, also removes entries that have
+ * ended.
  *
  * <p>Entries for bounces are written in the background after the outcome. If this node fails in
  * between, the entry is missing, and the next bounce of the address adds it.
@@ -100,7 +103,7 @@ public final class AutomaticSuppression implements OutcomeSink {
       return;
     }
     Optional<Suppression> entry =
-        unknownRecipient(claim.recipient(), claim.message().account(), claim.messageId());
+        unknownRecipient(claim.recipient(), SuppressionAccounts.of(claim), claim.messageId());
     if (entry.isPresent() && !waiting.offer(entry.get())) {
       LOG.warn(
           "recipient not added to the suppression list, too many wait id={}", claim.messageId());
@@ -110,7 +113,7 @@ public final class AutomaticSuppression implements OutcomeSink {
   /**
    * Returns the entry for a recipient that does not exist; empty if there must be none.
    *
-   * @param account account of the message; empty if none
+   * @param account id of the account of the message; empty if none
    * @param message id of the message that was returned
    */
   public Optional<Suppression> unknownRecipient(String recipient, String account, String message) {
@@ -125,12 +128,57 @@ public final class AutomaticSuppression implements OutcomeSink {
             time -> entry(recipient, account, ReplyCategory.RECIPIENT_UNKNOWN.id(), message, time));
   }
 
-  /** Returns the entry for a recipient that complained; empty if there must be none. */
-  public Optional<Suppression> complaint(String recipient, String account, String message) {
-    return settings
-        .get()
-        .complaints()
-        .map(time -> entry(recipient, account, "complaint", message, time));
+  /** Adds a recipient who has complained, if the cluster document says so. */
+  public void addComplaint(String recipient, String account, String message) throws QueueException {
+    add(
+        settings
+            .get()
+            .complaints()
+            .map(time -> entry(recipient, account, SuppressionEntry.COMPLAINT, message, time))
+            .stream()
+            .toList(),
+        Author.RECIPIENT);
+  }
+
+  /** Receiver of the event about a new unsubscription. */
+  @FunctionalInterface
+  public interface UnsubscriptionEvents {
+    /** Stores the event. The time identifies the unsubscription if the call is repeated. */
+    void add(long sinceMillis) throws QueueException;
+  }
+
+  /**
+   * Adds a recipient who has unsubscribed from a list, and then the event. Writes nothing if both
+   * exist. The entry comes first, because it stops the mail also if the event fails.
+   *
+   * @throws QueueException if one of them may be missing; a repeated call adds it
+   */
+  public void addUnsubscription(
+      String recipient,
+      String account,
+      String listName,
+      String message,
+      UnsubscriptionEvents events)
+      throws QueueException {
+    Suppression entry =
+        Suppression.newBuilder()
+            .setAddress(recipient)
+            .setAccount(account)
+            .setList(listName)
+            .setReason(SuppressionEntry.UNSUBSCRIBED)
+            .setSource("message " + message)
+            .build();
+    String problem = list.add(List.of(entry), Author.RECIPIENT).problems().get(0);
+    if (problem != null) {
+      throw new QueueException(
+          QueueException.Reason.BUSY, "the entry for the suppression list " + problem);
+    }
+    Optional<SuppressionEntry> pending =
+        list.find(entry).filter(found -> found.stored().getEventPending());
+    if (pending.isPresent()) {
+      events.add(pending.get().stored().getSinceMillis());
+      list.clearEventPending(pending.get());
+    }
   }
 
   private Suppression entry(
@@ -155,20 +203,20 @@ public final class AutomaticSuppression implements OutcomeSink {
     long now = clock.millis();
     List<Suppression> missing =
         added.stream()
-            .filter(
-                entry ->
-                    list.find(entry.getAccount(), entry.getAddress())
-                        .filter(present -> !present.hasEnded(now))
-                        .isEmpty())
+            .filter(entry -> list.find(entry).filter(present -> !present.hasEnded(now)).isEmpty())
             .toList();
-    Map<Integer, String> problems = list.add(missing).problems();
+    add(missing, Author.CLIENT);
+  }
+
+  private void add(List<Suppression> missing, Author author) throws QueueException {
+    Map<Integer, String> problems = list.add(missing, author).problems();
     if (!problems.isEmpty()) {
       int first = Collections.min(problems.keySet());
       LOG.warn(
           "recipients not added to the suppression list count={} first={} account={} problem=\"{}\"",
           problems.size(),
           missing.get(first).getAddress(),
-          missing.get(first).getAccount(),
+          AccountIds.name(missing.get(first).getAccount()),
           problems.get(first));
     }
   }

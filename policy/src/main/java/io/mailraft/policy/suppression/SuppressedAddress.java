@@ -20,10 +20,14 @@ final class SuppressedAddress {
   static Optional<String> of(String text) {
     int at = text.lastIndexOf('@');
     String local = text.substring(0, Math.max(0, at));
+    boolean quoted = local.length() > 1 && local.startsWith("\"") && local.endsWith("\"");
     boolean valid =
         at != 0
             && text.length() <= OCTETS_MAX
-            && local.chars().noneMatch(c -> c <= ' ' || c == 0x7f || c == '<' || c == '>');
+            && local
+                .chars()
+                .noneMatch(
+                    c -> c < ' ' || c == 0x7f || (!quoted && (c == ' ' || c == '<' || c == '>')));
     return valid
         ? EmailAddresses.domain(text.substring(at + 1))
             .filter(domain -> at > 0 || domain.indexOf('.') > 0)

@@ -2,6 +2,7 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.value.AccountIds;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
@@ -9,16 +10,26 @@ import java.time.temporal.ChronoUnit;
  * Entry of the suppression list.
  *
  * @param address canonical address or domain
- * @param account account whose mail is not sent there; empty if the entry applies to all mail
+ * @param account id of the account whose mail is not sent there; empty if the entry applies to all
+ *     mail, or with a list to mail without an account
+ * @param list list whose mail is not sent there; empty if the entry applies to any mail of the
+ *     account
  * @param stored reason, source, start and end
  */
-public record SuppressionEntry(String address, String account, StoredSuppression stored) {
+public record SuppressionEntry(
+    String address, String account, String list, StoredSuppression stored) {
+  /** Reason of entries for complaints. */
+  static final String COMPLAINT = "complaint";
 
-  /** Returns the entry in the form of the admin API. */
+  /** Reason of entries for unsubscriptions. */
+  static final String UNSUBSCRIBED = "unsubscribed";
+
+  /** Returns the entry with the id of its account. People get {@link SuppressionAccounts#shown}. */
   public Suppression toProto() {
     return Suppression.newBuilder()
         .setAddress(address)
         .setAccount(account)
+        .setList(list)
         .setReason(stored.getReason())
         .setSource(stored.getSource())
         .setSinceMillis(stored.getSinceMillis())
@@ -31,11 +42,20 @@ public record SuppressionEntry(String address, String account, StoredSuppression
     return stored.getUntilMillis() != 0 && stored.getUntilMillis() <= nowMillis;
   }
 
+  /** Returns whether the entry is in force, and stands for a complaint or an unsubscription. */
+  boolean isByRecipient(long nowMillis) {
+    return !hasEnded(nowMillis)
+        && (stored.getReason().equals(COMPLAINT) || stored.getReason().equals(UNSUBSCRIBED));
+  }
+
   /** Returns the reason of a suppressed delivery, in the form of an SMTP reply. */
   String refusal() {
     StringBuilder text = new StringBuilder("550 5.7.1 Not sent: ").append(address);
     text.append(" is on the suppression list since ")
         .append(Instant.ofEpochMilli(stored.getSinceMillis()).truncatedTo(ChronoUnit.SECONDS));
+    if (!list.isEmpty()) {
+      text.append(", for the list ").append(list);
+    }
     if (!stored.getReason().isEmpty()) {
       text.append(", reason: ").append(stored.getReason());
     }
@@ -43,11 +63,15 @@ public record SuppressionEntry(String address, String account, StoredSuppression
       text.append(", added by: ").append(stored.getSource());
     }
     text.append(". To remove the entry: mailraft suppression remove ").append(address);
+    if (!list.isEmpty()) {
+      text.append(" --list ").append(list);
+    }
     if (!account.isEmpty()) {
       text.append(" --account ")
-          .append(account)
+          .append(AccountIds.name(account))
           .append(", or DELETE /v1/suppressions/")
-          .append(address);
+          .append(address)
+          .append(list.isEmpty() ? "" : "?list=" + list);
     }
     return text.toString();
   }

@@ -78,8 +78,7 @@ public final class SuppressionFilter implements KeyValueTable.Listener {
     List<Claim> allowed = new ArrayList<>(claims.size());
     List<Outcome> refused = new ArrayList<>(0);
     for (Claim claim : claims) {
-      Optional<SuppressionEntry> entry =
-          list.find(claim.message().account(), claim.recipient(), claim.domain());
+      Optional<SuppressionEntry> entry = list.find(claim);
       if (entry.isEmpty()) {
         allowed.add(claim);
       } else {

@@ -1,11 +1,16 @@
 package io.mailraft.policy.suppression;
 
+import com.google.common.base.Splitter;
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.feedback.SuppressionSettings;
+import io.mailraft.config.value.AccountIds;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.ListNames;
 import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.MailingList;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
@@ -33,8 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicated list of addresses and domains to which no mail is sent, for one account or for all
- * mail (I10).
+ * Replicated list of addresses and domains to which no mail is sent, for one list of an account,
+ * for one account, or for all mail (I10). Accounts are ids here; {@link SuppressionAccounts}
+ * converts names.
  *
  * <p>The entries are in the key-value store of the control group and are read from disk, so the
  * list can have millions of entries. A filter in memory avoids most reads. Thread-safe. Changes
@@ -58,7 +64,17 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Account of entries that apply to all mail. */
   public static final String ALL_ACCOUNTS = "";
 
-  /** Entries by account and address. */
+  /** Problem of an entry that a {@link Author#RESTRICTED_CLIENT} cannot change. */
+  public static final String PROTECTED =
+      "has complained or unsubscribed; only the operator can change or remove this entry";
+
+  /**
+   * Multiple of the limit up to which recipients can add entries, so that an account cannot block
+   * them with its own.
+   */
+  private static final int RECIPIENTS_LIMIT_FACTOR = 2;
+
+  /** Entries by account, address and list. */
   public static final Namespace<StoredSuppression> NAMESPACE =
       Namespace.of("suppression", StoredSuppression.parser(), EntryBackup.BACKUP_INCLUDED);
 
@@ -70,7 +86,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Maximum length of reason and source, in characters. */
   public static final int TEXT_CHARS_MAX = 200;
 
-  /** Separates account and address in a key. Accounts have no control characters. */
+  /** Separates account, address and list in a key. None of them has control characters. */
   private static final char SEPARATOR = '\t';
 
   /** Sorts after all keys of an account, and before those of the next one. */
@@ -92,6 +108,16 @@ public final class SuppressionList implements KeyValueTable.Listener {
   private final InstantSource clock;
   private final KeyFilter filter;
 
+  /** Origin of a change. */
+  public enum Author {
+    /** An operator, an account or a bounce. */
+    CLIENT,
+    /** An account that must keep the entries for complaints and unsubscriptions. */
+    RESTRICTED_CLIENT,
+    /** A recipient who has complained or unsubscribed. The change never shortens an entry. */
+    RECIPIENT
+  }
+
   /**
    * Page of entries.
    *
@@ -103,7 +129,8 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * Result of a request.
    *
    * @param count number of entries that were added or removed
-   * @param problems why entries are invalid or exceed the limit, by their position in the request
+   * @param problems why entries are invalid, are protected or exceed the limit, by their position
+   *     in the request
    */
   public record Changed(int count, Map<Integer, String> problems) {}
 
@@ -142,26 +169,46 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * Returns the entry that forbids a delivery.
    *
    * @param account account of the message; empty if none
+   * @param list list of the message; empty if none
    * @param recipient valid address
    * @param domain canonical domain of the recipient
    */
-  public Optional<SuppressionEntry> find(String account, String recipient, String domain) {
+  public Optional<SuppressionEntry> find(
+      String account, String list, String recipient, String domain) {
     if (filter.isEmpty()) {
       return Optional.empty();
     }
+    return keysFor(account, list, recipient, domain).stream()
+        .filter(filter::mayContain)
+        .flatMap(key -> get(key).stream())
+        .filter(entry -> !entry.hasEnded(clock.millis()))
+        .findFirst();
+  }
+
+  /** Returns the keys of the entries that would forbid a delivery, the widest scope first. */
+  private static List<String> keysFor(
+      String account, String list, String recipient, String domain) {
     String address = SuppressedAddress.of(recipient, domain);
-    Optional<SuppressionEntry> found = active(ALL_ACCOUNTS, address, domain);
-    return found.isPresent() || account.isEmpty() ? found : active(account, address, domain);
+    List<String> keys =
+        new ArrayList<>(List.of(key(ALL_ACCOUNTS, address), key(ALL_ACCOUNTS, domain)));
+    if (!account.isEmpty()) {
+      keys.add(key(account, address));
+      keys.add(key(account, domain));
+    }
+    if (!list.isEmpty()) {
+      keys.add(key(account, address, list));
+      keys.add(key(account, domain, list));
+    }
+    return keys;
   }
 
-  private Optional<SuppressionEntry> active(String account, String address, String domain) {
-    return active(account, address).or(() -> active(account, domain));
+  /** Returns the entry that forbids the delivery of a claim. */
+  Optional<SuppressionEntry> find(Claim claim) {
+    return find(SuppressionAccounts.of(claim), listOf(claim), claim.recipient(), claim.domain());
   }
 
-  private Optional<SuppressionEntry> active(String account, String address) {
-    return filter.mayContain(key(account, address))
-        ? get(account, address).filter(entry -> !entry.hasEnded(clock.millis()))
-        : Optional.empty();
+  private static String listOf(Claim claim) {
+    return claim.message().list().map(MailingList::name).orElse("");
   }
 
   /**
@@ -170,30 +217,18 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @param keys keys of the entries in the store
    */
   static boolean concerns(Set<String> keys, Claim claim) {
-    String address = SuppressedAddress.of(claim.recipient(), claim.domain());
-    String account = claim.message().account();
-    return keys.contains(key(ALL_ACCOUNTS, address))
-        || keys.contains(key(ALL_ACCOUNTS, claim.domain()))
-        || keys.contains(key(account, address))
-        || keys.contains(key(account, claim.domain()));
+    return keysFor(SuppressionAccounts.of(claim), listOf(claim), claim.recipient(), claim.domain())
+        .stream()
+        .anyMatch(keys::contains);
   }
 
-  /**
-   * Returns an entry, also if it has ended.
-   *
-   * @param address canonical address or domain
-   */
-  Optional<SuppressionEntry> get(String account, String address) {
-    return entries.get(NAMESPACE, key(account, address)).map(SuppressionList::entry);
+  private Optional<SuppressionEntry> get(String key) {
+    return entries.get(NAMESPACE, key).map(SuppressionList::entry);
   }
 
-  /**
-   * Returns the entry for exactly this address or domain, also if it has ended.
-   *
-   * @param text address or domain in any form
-   */
-  public Optional<SuppressionEntry> find(String account, String text) {
-    return SuppressedAddress.of(text).flatMap(address -> get(account, address));
+  /** Returns the entry with exactly this address, account and list, also if it has ended. */
+  public Optional<SuppressionEntry> find(Suppression entry) {
+    return SuppressedAddress.of(entry.getAddress()).flatMap(address -> get(key(entry, address)));
   }
 
   /**
@@ -217,8 +252,13 @@ public final class SuppressionList implements KeyValueTable.Listener {
   private List<SuppressionEntry> ofAccount(String address, String account) {
     return Stream.of(address, SuppressedAddress.domainOf(address))
         .distinct()
-        .flatMap(each -> get(account, each).stream())
+        .flatMap(each -> Stream.concat(get(key(account, each)).stream(), ofLists(account, each)))
         .toList();
+  }
+
+  private Stream<SuppressionEntry> ofLists(String account, String address) {
+    return entries.list(NAMESPACE, key(account, address) + SEPARATOR, "", READ_ENTRIES_MAX).stream()
+        .map(SuppressionList::entry);
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // Reads from disk do not let other virtual threads run.
@@ -271,15 +311,16 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   /**
-   * Adds entries, and replaces those with the same address and account. Invalid entries, and those
-   * beyond the limit of their account, are reported and do not affect the others.
+   * Adds entries, and replaces those with the same address, account and list. Invalid entries, and
+   * those beyond the limit of their account, are reported and do not affect the others.
    *
    * @throws QueueException if the result is unknown after a timeout; some entries may be stored
    */
-  public Changed add(List<Suppression> added) throws QueueException {
+  public Changed add(List<Suppression> added, Author author) throws QueueException {
     return change(
         "added",
         added,
+        author,
         entry ->
             Optional.of(
                 StoredSuppression.newBuilder()
@@ -288,22 +329,40 @@ public final class SuppressionList implements KeyValueTable.Listener {
                     .setSinceMillis(
                         entry.getSinceMillis() == 0 ? clock.millis() : entry.getSinceMillis())
                     .setUntilMillis(entry.getUntilMillis())
+                    .setEventPending(
+                        author == Author.RECIPIENT
+                            && entry.getReason().equals(SuppressionEntry.UNSUBSCRIBED))
                     .build()));
+  }
+
+  /** Notes that the event about an unsubscription is stored, unless the entry has changed since. */
+  void clearEventPending(SuppressionEntry entry) throws QueueException {
+    var _ =
+        entries.update(
+            NAMESPACE,
+            key(entry.account(), entry.address(), entry.list()),
+            current ->
+                current.map(
+                    stored ->
+                        stored.equals(entry.stored())
+                            ? stored.toBuilder().clearEventPending().build()
+                            : stored));
   }
 
   /**
    * Removes entries.
    *
-   * @param removed address and account of each entry, and who removes it as the source
+   * @param removed address, account and list of each entry, and who removes it as the source
    * @throws QueueException if the result is unknown after a timeout; some entries may be removed
    */
-  public Changed remove(List<Suppression> removed) throws QueueException {
-    return change("removed", removed, _ -> Optional.empty());
+  public Changed remove(List<Suppression> removed, Author author) throws QueueException {
+    return change("removed", removed, author, _ -> Optional.empty());
   }
 
   private Changed change(
       String verb,
       List<Suppression> requested,
+      Author author,
       Function<Suppression, Optional<StoredSuppression>> value)
       throws QueueException {
     Map<Integer, String> problems = new TreeMap<>();
@@ -322,16 +381,15 @@ public final class SuppressionList implements KeyValueTable.Listener {
         continue;
       }
       Optional<StoredSuppression> next = value.apply(entry);
-      batch.put(
-          key(entry.getAccount(), address.orElseThrow()), new Edit(i, entry.getAccount(), next));
+      batch.put(key(entry, address.orElseThrow()), new Edit(i, entry.getAccount(), next));
       bytes += next.map(StoredSuppression::getSerializedSize).orElse(0);
       if (batch.size() == WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
-        changed += write(batch, problems);
+        changed += write(batch, author, problems);
         batch.clear();
         bytes = 0;
       }
     }
-    changed += write(batch, problems);
+    changed += write(batch, author, problems);
     if (changed > 0) {
       Suppression first = requested.getFirst();
       LOG.info(
@@ -339,7 +397,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
           verb,
           changed,
           first.getAddress(),
-          first.getAccount(),
+          AccountIds.name(first.getAccount()),
           first.getSource());
     }
     return new Changed(changed, problems);
@@ -380,8 +438,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
         || entry.getSource().length() > TEXT_CHARS_MAX) {
       return Optional.of("has a reason or source of more than " + TEXT_CHARS_MAX + " characters");
     }
-    return key(entry.getAccount(), address).getBytes(StandardCharsets.UTF_8).length
-            > KeyValueStore.KEY_MAX
+    if (!entry.getList().isEmpty() && ListNames.find(entry.getList()).isEmpty()) {
+      return Optional.of("has a list whose name does not have " + ListNames.FORM);
+    }
+    return key(entry, address).getBytes(StandardCharsets.UTF_8).length > KeyValueStore.KEY_MAX
         ? Optional.of("is too long together with the name of the account")
         : Optional.empty();
   }
@@ -389,50 +449,62 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /**
    * Writes or deletes entries, and returns how many there were to write or delete.
    *
-   * @param problems receives the entries that exceed the limit of their account
+   * @param problems receives the entries that are protected or exceed the limit of their account
    */
-  private int write(Map<String, Edit> batch, Map<Integer, String> problems) throws QueueException {
+  private int write(Map<String, Edit> batch, Author author, Map<Integer, String> problems)
+      throws QueueException {
     if (batch.isEmpty()) {
       return 0;
     }
     lockWriter();
-    Map<Integer, String> beyondLimit = new HashMap<>();
+    Map<Integer, String> refused = new HashMap<>();
     List<EntryChange> writes = new ArrayList<>();
     try {
       entries.commit(
           () -> {
             Counts counts = new Counts();
-            beyondLimit.clear();
+            refused.clear();
             writes.clear();
-            writes.addAll(changes(batch, counts, beyondLimit));
+            writes.addAll(changes(batch, author, counts, refused));
             return writes.isEmpty() ? List.of() : counts.with(writes);
           });
     } finally {
       writer.unlock();
     }
-    problems.putAll(beyondLimit);
+    problems.putAll(refused);
     return writes.size();
   }
 
   private List<EntryChange> changes(
-      Map<String, Edit> batch, Counts counts, Map<Integer, String> beyondLimit) {
+      Map<String, Edit> batch, Author author, Counts counts, Map<Integer, String> refused) {
     SuppressionSettings limits = settings.get();
+    long now = clock.millis();
     List<EntryChange> writes = new ArrayList<>(batch.size());
     batch.forEach(
         (key, edit) -> {
-          long revision = entries.revision(NAMESPACE, key);
-          int added = (edit.value().isPresent() ? 1 : 0) - (revision == 0 ? 0 : 1);
+          Optional<Row<StoredSuppression>> row = entries.get(NAMESPACE, key);
+          long revision = row.map(Row::revision).orElse(0L);
+          int added = (edit.value().isPresent() ? 1 : 0) - (row.isPresent() ? 1 : 0);
           boolean forAll = edit.account().equals(ALL_ACCOUNTS);
-          int limit = forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount();
-          if (added > 0 && counts.of(edit.account()) >= limit) {
-            beyondLimit.put(
+          long limit =
+              (long) (author == Author.RECIPIENT ? RECIPIENTS_LIMIT_FACTOR : 1)
+                  * (forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount());
+          if (author == Author.RESTRICTED_CLIENT
+              && row.filter(found -> entry(found).isByRecipient(now)).isPresent()) {
+            refused.put(edit.position(), PROTECTED);
+          } else if (added > 0 && counts.of(edit.account()) >= limit) {
+            refused.put(
                 edit.position(),
                 "exceeds the limit of %d entries %s; remove entries, or raise suppression.%s"
                     .formatted(
                         limit,
                         forAll ? "for all mail" : "of the account",
                         forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
-          } else if (revision != 0 || edit.value().isPresent()) {
+          } else if (author == Author.RECIPIENT && row.isPresent()) {
+            edit.value()
+                .flatMap(next -> strengthened(entry(row.get()), next, now))
+                .ifPresent(next -> writes.add(NAMESPACE.put(key, next, revision)));
+          } else if (row.isPresent() || edit.value().isPresent()) {
             counts.add(edit.account(), added);
             writes.add(
                 edit.value().isPresent()
@@ -441,6 +513,24 @@ public final class SuppressionList implements KeyValueTable.Listener {
           }
         });
     return writes;
+  }
+
+  /**
+   * Returns the value for an address that has an entry when its recipient complains or
+   * unsubscribes; empty if the entry stays. An entry with another reason is replaced, because the
+   * account could remove it.
+   */
+  private static Optional<StoredSuppression> strengthened(
+      SuppressionEntry present, StoredSuppression next, long nowMillis) {
+    long until = present.stored().getUntilMillis();
+    boolean endsLater =
+        until == 0 || (next.getUntilMillis() != 0 && until >= next.getUntilMillis());
+    boolean repeated =
+        next.getUntilMillis() != 0 && present.stored().getSource().equals(next.getSource());
+    if (present.isByRecipient(nowMillis) && (endsLater || repeated)) {
+      return Optional.empty();
+    }
+    return Optional.of(endsLater ? next.toBuilder().setUntilMillis(until).build() : next);
   }
 
   private void lockWriter() throws QueueException {
@@ -496,8 +586,17 @@ public final class SuppressionList implements KeyValueTable.Listener {
     return account + SEPARATOR + address;
   }
 
+  private static String key(String account, String address, String list) {
+    return list.isEmpty() ? key(account, address) : key(account, address) + SEPARATOR + list;
+  }
+
+  private static String key(Suppression entry, String canonicalAddress) {
+    return key(entry.getAccount(), canonicalAddress, AsciiCase.lower(entry.getList()));
+  }
+
   private static SuppressionEntry entry(Row<StoredSuppression> row) {
+    List<String> parts = Splitter.on(SEPARATOR).splitToList(row.key());
     return new SuppressionEntry(
-        row.key().substring(row.key().indexOf(SEPARATOR) + 1), accountOf(row.key()), row.value());
+        parts.get(1), parts.get(0), parts.size() > 2 ? parts.get(2) : "", row.value());
   }
 }

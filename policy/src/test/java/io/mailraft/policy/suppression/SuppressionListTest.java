@@ -1,6 +1,7 @@
 package io.mailraft.policy.suppression;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.config.feedback.SuppressionSettings;
@@ -8,6 +9,7 @@ import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
+import io.mailraft.policy.suppression.SuppressionList.Author;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
@@ -69,12 +71,12 @@ class SuppressionListTest {
   }
 
   private void add(Suppression... entries) throws QueueException {
-    assertThat(list.add(Arrays.asList(entries)).problems()).isEmpty();
+    assertThat(list.add(Arrays.asList(entries), Author.CLIENT).problems()).isEmpty();
   }
 
   private Optional<String> find(String account, String recipient) {
     String domain = recipient.substring(recipient.indexOf('@') + 1);
-    return list.find(account, recipient, domain).map(SuppressionEntry::address);
+    return list.find(account, "", recipient, domain).map(SuppressionEntry::address);
   }
 
   @Test
@@ -131,7 +133,8 @@ class SuppressionListTest {
                 entry("localhost"),
                 entry("good@bad.example"),
                 entry("x@bad.example").toBuilder().setReason("a\nb").build(),
-                entry("y@bad.example").toBuilder().setAccount("é".repeat(250)).build()));
+                entry("y@bad.example").toBuilder().setAccount("é".repeat(250)).build()),
+            Author.CLIENT);
     assertThat(changed.count()).isEqualTo(1);
     assertThat(changed.problems()).containsOnlyKeys(0, 1, 2, 4, 5);
     assertThat(find("", "good@bad.example")).isPresent();
@@ -143,7 +146,7 @@ class SuppressionListTest {
         IntStream.range(0, 5_000)
             .mapToObj(i -> entry(i + "@many.example").toBuilder().setAccount("bulk").build())
             .toList();
-    assertThat(list.add(many).count()).isEqualTo(5_000);
+    assertThat(list.add(many, Author.CLIENT).count()).isEqualTo(5_000);
     queue.close();
     open();
     List<String> listed = new ArrayList<>();
@@ -154,8 +157,8 @@ class SuppressionListTest {
       next = page.next();
     } while (!next.isEmpty());
     assertThat(listed).hasSize(5_000).doesNotHaveDuplicates();
-    assertThat(list.remove(many).count()).isEqualTo(5_000);
-    assertThat(list.remove(many).count()).isZero();
+    assertThat(list.remove(many, Author.CLIENT).count()).isEqualTo(5_000);
+    assertThat(list.remove(many, Author.CLIENT).count()).isZero();
   }
 
   private static Claim claim(String recipient) {
@@ -225,7 +228,8 @@ class SuppressionListTest {
       Await.until(
           Duration.ofSeconds(10), "the entry", () -> find("", "gone@auto.example").isPresent());
       assertThat(outcomes).hasSize(4);
-      assertThat(automatic.complaint("a@auto.example", "", "1")).isEmpty();
+      automatic.addComplaint("a@auto.example", "", "1");
+      assertThat(find("", "a@auto.example")).isEmpty();
       assertThat(find("", "off@auto.example")).isEmpty();
       assertThat(find("", "full@auto.example")).isEmpty();
       assertThat(find("", "local@auto.example")).isEmpty();
@@ -239,7 +243,7 @@ class SuppressionListTest {
     while (!next.isEmpty()) {
       next = list.removeEnded(next, 3);
     }
-    assertThat(list.find("", "past@removed.example")).isEmpty();
+    assertThat(list.find(entry("past@removed.example"))).isEmpty();
   }
 
   /** Returns the list as another node with a limit of three entries for each account has it. */
@@ -258,11 +262,11 @@ class SuppressionListTest {
   @Test
   void i13_an_account_has_a_limit_of_entries_that_does_not_affect_others() throws Exception {
     SuppressionList limited = limited();
-    SuppressionList.Changed changed = limited.add(of("full", "a", "b", "c", "d"));
+    SuppressionList.Changed changed = limited.add(of("full", "a", "b", "c", "d"), Author.CLIENT);
     assertThat(changed.count()).isEqualTo(3);
     assertThat(changed.problems()).containsOnlyKeys(3);
     assertThat(changed.problems().get(3)).contains("limit of 3", "maxEntriesPerAccount");
-    assertThat(limited.add(of("empty", "d")).count()).isOne();
+    assertThat(limited.add(of("empty", "d"), Author.CLIENT).count()).isOne();
     AutomaticSuppression automatic =
         new AutomaticSuppression(
             limited,
@@ -271,13 +275,14 @@ class SuppressionListTest {
             queue.entries(),
             InstantSource.system());
     automatic.add(of("full", "d"));
-    assertThat(list.find("full", "d@limit.example")).isEmpty();
+    assertThat(list.find(of("full", "d").getFirst())).isEmpty();
 
     Suppression ended = of("full", "a").getFirst().toBuilder().setUntilMillis(1).build();
-    assertThat(limited.add(List.of(ended)).count()).as("replaced").isOne();
+    assertThat(limited.add(List.of(ended), Author.CLIENT).count()).as("replaced").isOne();
     assertThat(limited.removeEnded("", SuppressionList.PAGE_MAX)).isEmpty();
-    assertThat(limited.remove(of("full", "b", "missing")).count()).isOne();
-    assertThat(limited.add(of("full", "d", "e", "f")).problems()).containsOnlyKeys(2);
+    assertThat(limited.remove(of("full", "b", "missing"), Author.CLIENT).count()).isOne();
+    assertThat(limited.add(of("full", "d", "e", "f"), Author.CLIENT).problems())
+        .containsOnlyKeys(2);
   }
 
   @Test
@@ -288,10 +293,10 @@ class SuppressionListTest {
         IntStream.range(0, 2_000)
             .mapToObj(i -> large.toBuilder().setAccount("many" + i).build())
             .toList();
-    assertThat(list.add(entries).count()).isEqualTo(2_000);
+    assertThat(list.add(entries, Author.CLIENT).count()).isEqualTo(2_000);
     assertThat(list.covering("a@many.example").orElseThrow().size()).isBetween(1_000, 1_999);
     assertThat(list.covering("a@many.example", "many999").orElseThrow()).hasSize(1);
-    assertThat(list.remove(entries).count()).isEqualTo(2_000);
+    assertThat(list.remove(entries, Author.CLIENT).count()).isEqualTo(2_000);
   }
 
   @Test
@@ -299,7 +304,7 @@ class SuppressionListTest {
     List<Callable<SuppressionList.Changed>> writers = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       List<Suppression> one = of("racing", "n" + i);
-      writers.add(() -> limited().add(one));
+      writers.add(() -> limited().add(one, Author.CLIENT));
     }
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<SuppressionList.Changed> result : threads.invokeAll(writers)) {
@@ -307,5 +312,77 @@ class SuppressionListTest {
       }
     }
     assertThat(list.list(Optional.of("racing"), "", 10).entries()).hasSize(3);
+  }
+
+  private AutomaticSuppression automatic(SuppressionList target) {
+    SuppressionSettings settings =
+        new SuppressionSettings(Optional.empty(), Optional.of(Duration.ofDays(90)), 3, 1_000);
+    return new AutomaticSuppression(
+        target, _ -> {}, () -> settings, queue.entries(), InstantSource.system());
+  }
+
+  @Test
+  void an_entry_of_a_list_concerns_only_this_list_of_its_account() throws Exception {
+    automatic(list).addUnsubscription("\"a b\"@scope.example", "", "news", "1", _ -> {});
+    add(entry("ada@scope.example").toBuilder().setAccount("shop:1").setList("News").build());
+    assertThat(list.find("shop:1", "news", "ada@scope.example", "scope.example")).isPresent();
+    assertThat(list.find("shop:1", "offers", "ada@scope.example", "scope.example")).isEmpty();
+    assertThat(list.find("shop:2", "news", "ada@scope.example", "scope.example")).isEmpty();
+    assertThat(find("shop:1", "ada@scope.example")).isEmpty();
+    assertThat(list.find("", "news", "\"a b\"@scope.example", "scope.example")).isPresent();
+    assertThat(list.find("shop:1", "news", "\"a b\"@scope.example", "scope.example")).isEmpty();
+    assertThat(list.covering("ada@scope.example").orElseThrow())
+        .extracting(SuppressionEntry::list)
+        .containsExactly("news");
+  }
+
+  @Test
+  void a_repeated_unsubscription_adds_only_an_event_that_has_failed() throws Exception {
+    AutomaticSuppression automatic = automatic(list);
+    assertThatThrownBy(
+            () ->
+                automatic.addUnsubscription(
+                    "ada@twice.example",
+                    "twice",
+                    "news",
+                    "1",
+                    _ -> {
+                      throw new QueueException(QueueException.Reason.NO_MAJORITY, "test");
+                    }))
+        .isInstanceOf(QueueException.class);
+    assertThat(list.find("twice", "news", "ada@twice.example", "twice.example")).isPresent();
+    List<Long> events = new ArrayList<>();
+    automatic.addUnsubscription("ada@twice.example", "twice", "news", "1", events::add);
+    automatic.addUnsubscription("ada@twice.example", "twice", "news", "2", events::add);
+    assertThat(events).hasSize(1);
+  }
+
+  @Test
+  void an_earlier_entry_of_the_account_does_not_make_a_complaint_removable() throws Exception {
+    List<Suppression> own = of("kept", "a");
+    add(own.getFirst());
+    automatic(list).addComplaint("a@limit.example", "kept", "1");
+    assertThat(list.remove(own, Author.RESTRICTED_CLIENT).problems())
+        .containsValue(SuppressionList.PROTECTED);
+    assertThat(list.find(own.getFirst()).orElseThrow().stored().getUntilMillis())
+        .as("still without an end")
+        .isZero();
+    assertThat(list.remove(own, Author.CLIENT).count()).isOne();
+  }
+
+  @Test
+  void i13_recipients_can_add_entries_up_to_twice_the_limit() throws Exception {
+    SuppressionList limited = limited();
+    AutomaticSuppression automatic = automatic(limited);
+    assertThat(limited.add(of("reserve", "a", "b", "c"), Author.CLIENT).count()).isEqualTo(3);
+    List<Long> events = new ArrayList<>();
+    for (String name : List.of("d", "e", "f")) {
+      automatic.addUnsubscription(name + "@limit.example", "reserve", "news", "1", events::add);
+    }
+    assertThatThrownBy(
+            () ->
+                automatic.addUnsubscription("g@limit.example", "reserve", "news", "1", events::add))
+        .hasMessageContaining("limit of 6");
+    assertThat(events).hasSize(3);
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.model;
 
+import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Envelope;
 import java.util.Optional;
 
@@ -25,5 +26,10 @@ public record OwnerFilter(boolean all, Optional<String> owner) {
   /** Returns whether a message is in the selection. */
   public boolean includes(Envelope envelope) {
     return all || MessageOwner.of(envelope).equals(owner);
+  }
+
+  /** Returns whether an event without a message is in the selection. */
+  public boolean includes(AddClusterEvent event) {
+    return all || event.getAccountId().equals(owner.orElse(""));
   }
 }

@@ -272,13 +272,11 @@ public final class MessageHistory {
     List<StreamEvent> events = new ArrayList<>(references.size());
     for (TimelineReader.EventRef reference : references) {
       if (reference.message().equals(MessageId.CLUSTER)) {
-        boolean excluded = !filter.includes(Envelope.getDefaultInstance());
-        events.add(
-            new StreamEvent(
-                reference,
-                excluded,
-                Optional.empty(),
-                excluded ? Optional.empty() : shard.clusterEvent(reference)));
+        Optional<TimelineReader.Event> event =
+            shard
+                .clusterEvent(reference)
+                .filter(found -> filter.includes(found.details().getCluster()));
+        events.add(new StreamEvent(reference, event.isEmpty(), Optional.empty(), event));
         continue;
       }
       Optional<StoredMessage> message =

@@ -143,7 +143,8 @@ class DkimKeysTest {
             ids,
             0,
             OptionalLong.empty(),
-            "");
+            "",
+            Optional.empty());
     return new Claim(
         "m",
         1,

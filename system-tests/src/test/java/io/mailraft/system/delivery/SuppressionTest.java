@@ -155,7 +155,7 @@ class SuppressionTest {
         .contains("line 4: 'nobody' is neither an address nor a domain", "2 entries added");
     String exported = run(0, "export");
     assertThat(exported)
-        .contains("a@file.example,shop,complaint,import by ", ",2026-01-31T00:00:00Z,\n")
+        .contains("a@file.example,shop,complaint,import by ", ",2026-01-31T00:00:00Z,,\n")
         .contains("file2.example,*,\"closed, for good\",");
     node.kill();
     run.cluster.startAll(ClusterRun.TIMEOUT);

@@ -61,7 +61,8 @@ class HandoverTest {
         plain.signingKeys(),
         plain.bornNanos(),
         OptionalLong.of(System.nanoTime() + left.toNanos()),
-        "");
+        "",
+        Optional.empty());
   }
 
   private static List<Claim> claim(Rig rig, MessageMetadata message, Claim.OtherSources others) {

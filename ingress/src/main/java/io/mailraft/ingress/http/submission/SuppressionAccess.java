@@ -4,9 +4,12 @@ import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.suppression.SuppressionCsvWriter;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
+import io.mailraft.policy.suppression.SuppressionAccounts;
+import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.security.account.Account;
@@ -22,6 +25,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class SuppressionAccess {
   private final SuppressionList list;
+  private final SuppressionAccounts names;
   private final CursorCipher cursors;
   private final BooleanSupplier external;
   private final BooleanSupplier accounts;
@@ -40,6 +44,7 @@ public final class SuppressionAccess {
    */
   public SuppressionAccess(
       SuppressionList list,
+      SuppressionAccounts names,
       CursorCipher cursors,
       BooleanSupplier external,
       BooleanSupplier accounts,
@@ -47,6 +52,7 @@ public final class SuppressionAccess {
     this.audit = audit;
     this.external = external;
     this.list = list;
+    this.names = names;
     this.cursors = cursors;
     this.accounts = accounts;
   }
@@ -56,18 +62,51 @@ public final class SuppressionAccess {
     return list;
   }
 
-  /** Adds entries that the client may write. */
+  /** Returns an entry with the name of its account. */
+  public Suppression shown(SuppressionEntry entry) {
+    return names.shown(entry);
+  }
+
+  /** Returns the id of an account that an entry of a file names. */
+  public String id(HttpCall exchange, String name) {
+    // The own name stands for the account of the login, also if that was replaced during the call.
+    return exchange
+        .account()
+        .filter(own -> own.name().equals(name))
+        .map(Account::id)
+        .orElseGet(() -> names.id(name));
+  }
+
+  private SuppressionList.Author author(HttpCall exchange) {
+    return exchange
+        .account()
+        .map(own -> names.author(own.id()))
+        .orElse(SuppressionList.Author.CLIENT);
+  }
+
+  /** Rejects a request whose entry the client must keep. */
+  public static void refuseProtected(SuppressionList.Changed changed, String address)
+      throws ApiException {
+    if (changed.problems().containsValue(SuppressionList.PROTECTED)) {
+      throw new ApiException(
+          HttpStatus.FORBIDDEN,
+          "Forbidden",
+          InputException.quoted(address) + " " + SuppressionList.PROTECTED);
+    }
+  }
+
+  /** Adds entries that the client may write. Their accounts are ids. */
   public SuppressionList.Changed add(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
     audit(exchange, "add suppressions", entries);
-    return list.add(entries);
+    return list.add(entries, author(exchange));
   }
 
   /** Removes entries that the client may write. */
   public SuppressionList.Changed remove(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
     audit(exchange, "remove suppressions", entries);
-    return list.remove(entries);
+    return list.remove(entries, author(exchange));
   }
 
   /** Audits changes for the mail of others beforehand, because a failed call can change a part. */
@@ -75,13 +114,16 @@ public final class SuppressionAccess {
     if (exchange.account().isEmpty()) {
       return;
     }
-    String own = exchange.account().orElseThrow().name();
+    Account own = exchange.account().orElseThrow();
     List<Suppression> foreign =
-        entries.stream().filter(entry -> !entry.getAccount().equals(own)).toList();
+        entries.stream().filter(entry -> !entry.getAccount().equals(own.id())).toList();
     if (!foreign.isEmpty()) {
       String more = foreign.size() > 1 ? " and " + (foreign.size() - 1) + " more" : "";
       audit.add(
-          own, exchange.client().getHostAddress(), action, foreign.getFirst().getAddress() + more);
+          own.name(),
+          exchange.client().getHostAddress(),
+          action,
+          foreign.getFirst().getAddress() + more);
     }
   }
 
@@ -91,7 +133,7 @@ public final class SuppressionAccess {
   }
 
   /**
-   * Returns the account whose entries a client reads; empty for all entries.
+   * Returns the id of the account whose entries a client reads; empty for all entries.
    *
    * @param requested account of the request; {@code *} for entries that apply to all mail
    * @throws ApiException if the client may not read these entries
@@ -104,21 +146,21 @@ public final class SuppressionAccess {
   }
 
   /**
-   * Returns the account of an entry that a client changes; by default its own, and {@link
+   * Returns the id of the account of an entry that a client changes; by default its own, and {@link
    * SuppressionList#ALL_ACCOUNTS} without an account.
    *
    * @param requested account of the request; {@code *} for an entry that applies to all mail
    * @throws ApiException if the client may not change this entry
    */
   public String writable(HttpCall exchange, Optional<String> requested) throws ApiException {
-    String own = exchange.account().map(Account::name).orElse(SuppressionList.ALL_ACCOUNTS);
+    String own = exchange.account().map(Account::id).orElse(SuppressionList.ALL_ACCOUNTS);
     String account =
         requested
             .map(
                 name ->
                     name.equals(SuppressionCsvWriter.ALL_ACCOUNTS)
                         ? SuppressionList.ALL_ACCOUNTS
-                        : name)
+                        : id(exchange, name))
             .orElse(own);
     if (!isWritable(exchange, account)) {
       throw new ApiException(
@@ -127,7 +169,7 @@ public final class SuppressionAccess {
           exchange.account().isEmpty()
               ? "the suppression list concerns the mail of accounts; authenticate as one"
               : "account "
-                  + own
+                  + AccountIds.name(own)
                   + " does not have the right operate, which entries for other accounts or for all"
                   + " mail require");
     }
@@ -144,12 +186,12 @@ public final class SuppressionAccess {
     return source.substring(0, Math.min(source.length(), SuppressionList.TEXT_CHARS_MAX));
   }
 
-  /** Returns whether a client may change the entries of an account. */
+  /** Returns whether a client may change the entries of the account with an id. */
   public boolean isWritable(HttpCall exchange, String account) {
     return isOperator(exchange)
         || exchange
             .account()
-            .map(own -> own.name().equals(account))
+            .map(own -> own.id().equals(account))
             .orElse(!external.getAsBoolean() && account.equals(SuppressionList.ALL_ACCOUNTS));
   }
 

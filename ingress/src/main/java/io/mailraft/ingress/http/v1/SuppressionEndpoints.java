@@ -8,6 +8,7 @@ import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.suppression.InvalidCsvException;
 import io.mailraft.api.suppression.SuppressionCsvReader;
 import io.mailraft.api.suppression.SuppressionCsvWriter;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
@@ -80,7 +81,7 @@ final class SuppressionEndpoints {
           json.writeStartObject();
           json.writeArrayFieldStart("suppressions");
           for (SuppressionEntry entry : page.entries()) {
-            write(json, entry.toProto());
+            write(json, access.shown(entry));
           }
           json.writeEndArray();
           if (!page.next().isEmpty()) {
@@ -126,6 +127,9 @@ final class SuppressionEndpoints {
     json.writeStringField(
         "account",
         entry.getAccount().isEmpty() ? SuppressionCsvWriter.ALL_ACCOUNTS : entry.getAccount());
+    if (!entry.getList().isEmpty()) {
+      json.writeStringField("list", entry.getList());
+    }
     json.writeStringField("reason", entry.getReason());
     json.writeStringField("source", entry.getSource());
     json.writeStringField("since", time(entry.getSinceMillis()));
@@ -162,11 +166,13 @@ final class SuppressionEndpoints {
         switch (field) {
           case "address" -> entry.setAddress(value);
           case "account" -> account = Optional.of(value);
+          case "list" -> entry.setList(value);
           case "reason" -> entry.setReason(value);
           case "source" -> entry.setSource(value);
           case "until" -> entry.setUntilMillis(millis(reader, value));
           default ->
-              throw reader.invalid("is unknown; known are address, account, reason, source, until");
+              throw reader.invalid(
+                  "is unknown; known are address, account, list, reason, source, until");
         }
       }
       reader.end();
@@ -176,10 +182,10 @@ final class SuppressionEndpoints {
       entry.setSource(SuppressionAccess.source(exchange, context.trusted()));
     }
     SuppressionList.Changed changed = access.add(exchange, List.of(entry.build()));
+    SuppressionAccess.refuseProtected(changed, entry.getAddress());
     refuseInvalid(changed, "address", entry.getAddress());
-    SuppressionEntry stored =
-        access.list().find(entry.getAccount(), entry.getAddress()).orElseThrow();
-    exchange.json(HttpStatus.OK, json -> write(json, stored.toProto()));
+    SuppressionEntry stored = access.list().find(entry.build()).orElseThrow();
+    exchange.json(HttpStatus.OK, json -> write(json, access.shown(stored)));
   }
 
   private static long millis(JsonReader reader, String text) throws InputException {
@@ -201,9 +207,10 @@ final class SuppressionEndpoints {
   }
 
   void remove(HttpCall exchange) throws IOException, QueueException {
-    QueryParameters parameters = QueryParameters.of(exchange, "account");
+    QueryParameters parameters = QueryParameters.of(exchange, "account", "list");
     String address = exchange.path("address");
     String account = access.writable(exchange, parameters.text("account"));
+    String list = parameters.text("list").orElse("");
     SuppressionList.Changed changed =
         access.remove(
             exchange,
@@ -211,15 +218,20 @@ final class SuppressionEndpoints {
                 Suppression.newBuilder()
                     .setAddress(address)
                     .setAccount(account)
+                    .setList(list)
                     .setSource(SuppressionAccess.source(exchange, context.trusted()))
                     .build()));
+    SuppressionAccess.refuseProtected(changed, address);
     if (changed.count() == 0) {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
           InputException.quoted(address)
               + " is not on the suppression list "
-              + (account.isEmpty() ? "for all mail" : "of account " + account));
+              + (account.isEmpty() ? "for all mail" : "of account " + AccountIds.name(account))
+              + (list.isEmpty()
+                  ? "; to remove an entry of a list, set the parameter list"
+                  : " for the list " + InputException.quoted(list)));
     }
     exchange.json(HttpStatus.OK, Json.of(Map.of("removed", changed.count())));
   }
@@ -235,7 +247,7 @@ final class SuppressionEndpoints {
       do {
         SuppressionList.Page page = access.list().list(account, next, SuppressionList.EXPORT_PAGE);
         for (SuppressionEntry entry : page.entries()) {
-          csv.write(entry.toProto());
+          csv.write(access.shown(entry));
         }
         next = page.next();
       } while (!next.isEmpty());
@@ -244,7 +256,7 @@ final class SuppressionEndpoints {
   }
 
   void importCsv(HttpCall exchange) throws IOException, QueueException {
-    QueryParameters parameters = QueryParameters.of(exchange, "account", "reason", "until");
+    QueryParameters parameters = QueryParameters.of(exchange, "account", "list", "reason", "until");
     Suppression.Builder defaults =
         defaults(exchange, parameters).setReason(parameters.text("reason").orElse(""));
     Optional<String> until = parameters.text("until");
@@ -262,7 +274,8 @@ final class SuppressionEndpoints {
   }
 
   void removeCsv(HttpCall exchange) throws IOException, QueueException {
-    Suppression defaults = defaults(exchange, QueryParameters.of(exchange, "account")).build();
+    Suppression defaults =
+        defaults(exchange, QueryParameters.of(exchange, "account", "list")).build();
     // An exported file has the authors of the entries. The log needs the author of the removal.
     ListChange removal =
         entries ->
@@ -277,8 +290,12 @@ final class SuppressionEndpoints {
   /** Returns the values of missing columns. */
   private Suppression.Builder defaults(HttpCall exchange, QueryParameters parameters)
       throws IOException {
+    String id = access.writable(exchange, parameters.text("account"));
+    // Lines have names, which CsvResult converts.
+    String name = id.isEmpty() ? "" : parameters.text("account").orElse(AccountIds.name(id));
     return Suppression.newBuilder()
-        .setAccount(access.writable(exchange, parameters.text("account")))
+        .setAccount(name)
+        .setList(parameters.text("list").orElse(""))
         .setSource(SuppressionAccess.source(exchange, context.trusted()));
   }
 
@@ -328,19 +345,21 @@ final class SuppressionEndpoints {
     void apply(HttpCall exchange, List<SuppressionCsvReader.Line> lines)
         throws IOException, QueueException {
       List<SuppressionCsvReader.Line> valid = new ArrayList<>(lines.size());
+      List<Suppression> entries = new ArrayList<>(lines.size());
       for (SuppressionCsvReader.Line line : lines) {
+        String account = access.id(exchange, line.entry().getAccount());
         String problem =
-            line.problem().isEmpty() && !access.isWritable(exchange, line.entry().getAccount())
+            line.problem().isEmpty() && !access.isWritable(exchange, account)
                 ? "belongs to another account"
                 : line.problem();
         if (problem.isEmpty()) {
           valid.add(line);
+          entries.add(line.entry().toBuilder().setAccount(account).build());
         } else {
           skip(line, problem);
         }
       }
-      SuppressionList.Changed result =
-          change.apply(valid.stream().map(SuppressionCsvReader.Line::entry).toList());
+      SuppressionList.Changed result = change.apply(entries);
       changed += result.count();
       result.problems().forEach((index, problem) -> skip(valid.get(index), problem));
     }

@@ -30,7 +30,8 @@ import java.util.Optional;
 
 /**
  * GET, POST and DELETE /suppressionlist. ZoneMTA has one list for all mail. Here, the calls concern
- * the entries of the client's account, or those for all mail if the client has no account.
+ * the entries of the client's account, or those for all mail if the client has no account. Entries
+ * for one list are omitted, because the format cannot show their scope.
  */
 final class SuppressionListEndpoints {
   private static final int BODY_BYTES_MAX = 16 << 10;
@@ -57,6 +58,9 @@ final class SuppressionListEndpoints {
             SuppressionList.Page page =
                 access.list().list(account, next, SuppressionList.EXPORT_PAGE);
             for (SuppressionEntry entry : page.entries()) {
+              if (!entry.list().isEmpty()) {
+                continue;
+              }
               json.writeStartObject();
               json.writeStringField("id", entry.address());
               json.writeStringField(
@@ -89,16 +93,12 @@ final class SuppressionListEndpoints {
             .setSource(SuppressionAccess.source(exchange, context.trusted()))
             .build();
     SuppressionList.Changed changed = access.add(exchange, List.of(entry));
+    SuppressionAccess.refuseProtected(changed, address);
     if (!changed.problems().isEmpty()) {
       throw new InputException(
           Fault.INVALID_FIELD, InputException.quoted(address) + " " + changed.problems().get(0));
     }
-    String stored =
-        access
-            .list()
-            .find(entry.getAccount(), address)
-            .map(SuppressionEntry::address)
-            .orElseThrow();
+    String stored = access.list().find(entry).map(SuppressionEntry::address).orElseThrow();
     exchange.json(
         HttpStatus.OK,
         Json.of(Map.of("suppressed", Json.object().put("id", stored).put(kind(stored), stored))));
@@ -115,6 +115,7 @@ final class SuppressionListEndpoints {
                     .setAccount(access.writable(exchange, Optional.empty()))
                     .setSource(SuppressionAccess.source(exchange, context.trusted()))
                     .build()));
+    SuppressionAccess.refuseProtected(changed, id);
     if (changed.count() == 0) {
       throw new ApiException(
           HttpStatus.NOT_FOUND,

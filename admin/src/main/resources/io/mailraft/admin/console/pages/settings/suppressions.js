@@ -41,13 +41,14 @@ export function Suppressions({ route }) {
     ${list.entries.length > 0 &&
     html`
       <${Table} label="Suppression list">
-        <thead><tr><th>Address</th><th>Mail of</th><th>Reason</th><th>Added by</th><th>Since</th><th>Until</th><${ActionsHeader} /></tr></thead>
+        <thead><tr><th>Address</th><th>Mail of</th><th>List</th><th>Reason</th><th>Added by</th><th>Since</th><th>Until</th><${ActionsHeader} /></tr></thead>
         <tbody>
           ${list.entries.map(
             (entry) => html`
-              <tr key=${entry.address + " " + entry.account}>
+              <tr key=${entry.address + " " + entry.account + " " + entry.list}>
                 <th><${Text} value=${entry.address} /></th>
-                <td>${entry.account ? html`<${Text} value=${entry.account} />` : "all accounts"}</td>
+                <td>${entry.account ? html`<${Text} value=${entry.account} />` : entry.list ? "no account" : "all accounts"}</td>
+                <td>${entry.list ? html`<${Text} value=${entry.list} />` : "any"}</td>
                 <td><${Text} value=${entry.reason} /></td>
                 <td><${Text} value=${entry.source} /></td>
                 <td><${Time} at=${entry.sinceMillis} /></td>
@@ -64,13 +65,14 @@ export function Suppressions({ route }) {
 }
 
 function AddButton({ onDone }) {
-  const [entry, setEntry] = useState({ address: "", account: "", reason: "" });
+  const [entry, setEntry] = useState({ address: "", account: "", list: "", reason: "" });
   const field = (name) => ({ value: entry[name], onInput: (value) => setEntry((last) => ({ ...last, [name]: value })) });
   return html`
     <${DialogButton} text="Add" title="Add to the suppression list" action=${() => change(paths.suppressions(), entry)} onDone=${onDone}>
       <p>No mail is sent to the address. A domain stands for all of its addresses.</p>
       <${Field} label="Address or domain" ...${field("address")} required autofocus />
       <${Field} label="Account" hint="Empty: mail of all accounts" ...${field("account")} />
+      <${Field} label="List" hint="Empty: any mail of the account" ...${field("list")} maxlength="64" />
       <${Field} label="Reason" ...${field("reason")} maxlength="200" />
     <//>
   `;
@@ -83,7 +85,7 @@ const RemoveButton = ({ entry, onDone }) => html`
     title="Remove from the suppression list"
     submit="Remove"
     tone="small"
-    action=${() => change(paths.removeSuppressions(), { address: entry.address, account: entry.account })}
+    action=${() => change(paths.removeSuppressions(), { address: entry.address, account: entry.account, list: entry.list })}
     onDone=${onDone}
   >
     <p>New mail is sent to <${Text} value=${entry.address} /> again.</p>

@@ -66,6 +66,10 @@ public final class EventJson {
       json.writeStringField("recipient", event.recipient());
       json.writeStringField("zone", what.getZone());
       writeDetails(json, what);
+      text(
+          json,
+          "list",
+          what.getKind() == EventKind.EVENT_UNSUBSCRIBED ? envelope.getUnsubscribeList() : "");
     }
     writeClientData(json, envelope);
     json.writeEndObject();
@@ -78,6 +82,9 @@ public final class EventJson {
     text(json, "site", event.getSite());
     text(json, "source", event.getSource());
     text(json, "account", event.getAccount());
+    text(json, "message", event.getMessage());
+    text(json, "recipient", event.getRecipient());
+    text(json, "list", event.getList());
     text(json, "domain", event.getDomain());
     text(json, "category", ReplyCategories.name(event.getCategory()));
     text(json, "reason", event.getText());

@@ -1,0 +1,172 @@
+package io.mailraft.feedback.unsubscribe;
+
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.api.log.ReportKind;
+import io.mailraft.config.value.AccountIds;
+import io.mailraft.ingress.http.server.RequestLimiter;
+import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.QueueException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores unsubscriptions: the entry of the suppression list, and the event.
+ *
+ * <p>Anyone who has a URL can repeat its request. Simultaneous requests for one entry therefore
+ * share their work, and a repeated request stores nothing. Each account can use only a part of the
+ * threads.
+ */
+public final class UnsubscriptionRecorder {
+  private static final Logger LOG = LoggerFactory.getLogger(UnsubscriptionRecorder.class);
+  private static final int CONCURRENT_MAX = 256;
+
+  /**
+   * Shortest time between two empty records, with which this node checks that its replica is
+   * current.
+   */
+  private static final Duration CATCH_UP_INTERVAL = Duration.ofMillis(100);
+
+  private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(8);
+  private static final long LOG_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private final Queue queue;
+  private final AutomaticSuppression suppression;
+  private final RequestLimiter limiter = new RequestLimiter(CONCURRENT_MAX);
+  private final Map<Subscription, CompletableFuture<Boolean>> inProgress =
+      new ConcurrentHashMap<>();
+  private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - LOG_NANOS);
+
+  /** Guards {@link #caughtUpNanos}. */
+  private final Lock catchUpLock = new ReentrantLock(true);
+
+  /** Start of the last successful check of the replica. */
+  private long caughtUpNanos = System.nanoTime();
+
+  private record Subscription(String account, String list, String recipient) {}
+
+  public UnsubscriptionRecorder(Queue queue, AutomaticSuppression suppression) {
+    this.queue = queue;
+    this.suppression = suppression;
+  }
+
+  /**
+   * Starts to store an unsubscription. The result is true after a majority has committed it. Does
+   * not block.
+   */
+  CompletableFuture<Boolean> record(UnsubscribeToken token) {
+    Subscription subscription = new Subscription(token.account(), token.list(), token.recipient());
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    CompletableFuture<Boolean> earlier = inProgress.putIfAbsent(subscription, result);
+    if (earlier != null) {
+      return earlier;
+    }
+    if (limiter.acquire(token.account()) != RequestLimiter.Permit.ACQUIRED) {
+      inProgress.remove(subscription);
+      logFailure(token, "too many unsubscriptions at a time");
+      result.complete(false);
+      return result;
+    }
+    Thread.ofVirtual()
+        .name("unsubscribe")
+        .start(
+            () -> {
+              boolean stored = false;
+              try {
+                stored = store(token);
+              } finally {
+                limiter.release(token.account());
+                inProgress.remove(subscription);
+                result.complete(stored);
+              }
+            });
+    return result;
+  }
+
+  private boolean store(UnsubscribeToken token) {
+    try {
+      catchUp();
+      suppression.addUnsubscription(
+          token.recipient(),
+          token.account(),
+          token.list(),
+          token.message().toString(),
+          sinceMillis -> addEvent(token, sinceMillis));
+      return true;
+    } catch (QueueException | InterruptedException | RuntimeException e) {
+      logFailure(token, e.toString());
+      return false;
+    }
+  }
+
+  /**
+   * Waits until this node has all changes from before the call (I14). One empty record serves all
+   * calls that wait.
+   */
+  private void catchUp() throws QueueException, InterruptedException {
+    long calledNanos = System.nanoTime();
+    if (!catchUpLock.tryLock(CATCH_UP_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+      throw new QueueException(QueueException.Reason.NO_MAJORITY, "no majority has answered");
+    }
+    try {
+      if (caughtUpNanos - calledNanos <= 0) {
+        // The pause limits the records that a flood of requests can add to the log.
+        Thread.sleep(CATCH_UP_INTERVAL.minusNanos(System.nanoTime() - caughtUpNanos));
+        long startNanos = System.nanoTime();
+        queue.freshness().catchUp();
+        caughtUpNanos = startNanos;
+      }
+    } finally {
+      catchUpLock.unlock();
+    }
+  }
+
+  private void addEvent(UnsubscribeToken token, long sinceMillis) throws QueueException {
+    String text = "unsubscribed from the list " + token.list();
+    boolean hasTimeline =
+        queue.addReport(
+            AddReport.newBuilder()
+                .setId(token.message().toByteString())
+                .setSeq(token.seq())
+                .setKind(ReportKind.UNSUBSCRIBE_REPORT)
+                .setText(text)
+                .setToken(sinceMillis)
+                .build());
+    if (!hasTimeline) {
+      queue.addClusterEvent(
+          AddClusterEvent.newBuilder()
+              .setKind(ClusterEventKind.LATE_UNSUBSCRIBE)
+              .setAccount(AccountIds.name(token.account()))
+              .setAccountId(token.owned() ? token.account() : "")
+              .setRecipient(token.recipient())
+              .setList(token.list())
+              .setMessage(token.message().toString())
+              .setText(text)
+              .build());
+    }
+  }
+
+  private void logFailure(UnsubscribeToken token, String reason) {
+    long now = System.nanoTime();
+    long last = loggedNanos.get();
+    if (now - last >= LOG_NANOS && loggedNanos.compareAndSet(last, now)) {
+      LOG.warn(
+          "unsubscription failed id={} seq={} account={} list={} reason=\"{}\"",
+          token.message(),
+          token.seq(),
+          AccountIds.name(token.account()),
+          token.list(),
+          reason);
+    }
+  }
+}

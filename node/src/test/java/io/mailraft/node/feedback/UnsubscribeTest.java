@@ -1,0 +1,345 @@
+package io.mailraft.node.feedback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.api.admin.Role;
+import io.mailraft.node.rig.SigningNode;
+import io.mailraft.node.rig.SigningNode.Port;
+import io.mailraft.testkit.FreePorts;
+import io.mailraft.testkit.SmtpSink.Received;
+import io.mailraft.testkit.cluster.Await;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One-click unsubscribe, and the entries of the suppression list that it adds. */
+@Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class UnsubscribeTest {
+  private static final Pattern LINK =
+      Pattern.compile("(?m)^List-Unsubscribe: <https://unsubscribe.example.com(/u/[\\w-]+)>$");
+  private static final Pattern ID = Pattern.compile("\"id\":\"(\\w+)\"");
+  private static final Pattern EVENT = Pattern.compile("\"type\":\"unsubscribed\"");
+  private static final Pattern OLD_ACCOUNT = Pattern.compile("\"account\":\"(reused:\\w+)\"");
+  private static final String FORM = "application/x-www-form-urlencoded";
+  private static final String ONE_CLICK = "List-Unsubscribe=One-Click";
+
+  private HttpClient client;
+  private SigningNode node;
+  private int port;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    port = FreePorts.free(1).getFirst();
+    client = HttpClient.newBuilder().sslContext(createCertificate(directory)).build();
+    node =
+        new SigningNode(
+            directory,
+            """
+        unsubscribeListener:
+          listen: "127.0.0.1:%1$d"
+          tls: { certificate: %2$s/certificate.pem, key: %2$s/key.pem }
+        unsubscribe: { url: "https://unsubscribe.example.com/u/" }
+        """
+                .formatted(port, directory));
+    node.keys("example.com");
+    node.set(SigningNode.account("auditor").clearRoles().addRoles(Role.OPERATE));
+    node.set(SigningNode.account("shop"));
+    node.set(SigningNode.account("other"));
+  }
+
+  /** Writes the certificate and the key of the listener, and returns a context that trusts it. */
+  private static SSLContext createCertificate(Path directory) throws Exception {
+    String command =
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout key.pem -out certificate.pem";
+    assertThat(
+            new ProcessBuilder(command.split(" ", -1))
+                .directory(directory.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+    KeyStore trusted = KeyStore.getInstance("PKCS12");
+    trusted.load(null, null);
+    try (InputStream in = Files.newInputStream(directory.resolve("certificate.pem"))) {
+      trusted.setCertificateEntry(
+          "listener", CertificateFactory.getInstance("X.509").generateCertificate(in));
+    }
+    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(trusted);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(null, trust.getTrustManagers(), null);
+    return context;
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    client.close();
+    node.close();
+  }
+
+  /** Sends a message, and returns its id. The list can be empty. */
+  private String send(String account, String list, String to) {
+    String field = list.isEmpty() ? "" : ", 'unsubscribeList': '" + list + "'";
+    return id(
+        node.http(
+            account,
+            "/v1/messages",
+            "{'from': 'news@example.com', 'to': '%s', 'text': 'Hello'%s}".formatted(to, field)));
+  }
+
+  private static String id(HttpResponse<String> response) {
+    Matcher id = ID.matcher(response.body());
+    assertThat(id.find()).as(response.body()).isTrue();
+    return id.group(1);
+  }
+
+  private static String text(Received message) {
+    return new String(message.content(), UTF_8);
+  }
+
+  private static String link(Received message) {
+    Matcher link = LINK.matcher(text(message));
+    assertThat(link.find()).as(text(message)).isTrue();
+    return link.group(1);
+  }
+
+  private CompletableFuture<HttpResponse<String>> request(
+      String method, String path, String type, String body) {
+    return client.sendAsync(
+        HttpRequest.newBuilder(URI.create("https://localhost:" + port + path))
+            .header("Content-Type", type)
+            .method(method, BodyPublishers.ofString(body))
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  private int status(String method, String path, String body) {
+    return request(method, path, FORM, body).join().statusCode();
+  }
+
+  private void unsubscribe(String account, String recipient) throws Exception {
+    assertThat(status("POST", link(node.arrived(send(account, "news", recipient))), ONE_CLICK))
+        .isEqualTo(200);
+  }
+
+  private String events(String id) {
+    return node.http("auditor", "/v1/messages/" + id + "/events", "").body();
+  }
+
+  private void awaitSuppressed(String id) throws Exception {
+    Await.until(
+        SigningNode.TIMEOUT,
+        "a suppressed delivery",
+        () -> events(id).contains("\"category\":\"suppressed\""));
+  }
+
+  @Test
+  void each_recipient_gets_its_own_link_within_a_valid_signature() throws Exception {
+    send("shop", "news", "one@example.net, two@example.net");
+    List<Received> copies =
+        List.of(node.arrivedAt("one@example.net"), node.arrivedAt("two@example.net"));
+    assertThat(link(copies.getFirst())).isNotEqualTo(link(copies.getLast()));
+    for (Received copy : copies) {
+      assertThat(copy.recipients()).hasSize(1);
+      assertThat(node.signers(copy)).containsExactly("example.com");
+      assertThat(text(copy)).contains("\r\nList-Unsubscribe-Post: " + ONE_CLICK + "\r\n");
+      assertThat(text(copy).replaceAll("\\s", ""))
+          .containsPattern("(?i);h=[^;]*list-unsubscribe:[^;]*list-unsubscribe-post");
+    }
+  }
+
+  @Test
+  void many_clicks_give_one_event_and_stop_only_this_list_of_this_account() throws Exception {
+    String id = send("shop", "News", "ada@example.net");
+    String link = link(node.arrived(id));
+    assertThat(request("GET", link, FORM, "").join().body())
+        .contains("<form method=\"post\">", "list news");
+    assertThat(node.http("shop", "/v1/suppressions/ada@example.net", "").statusCode())
+        .isEqualTo(404);
+
+    List<CompletableFuture<HttpResponse<String>>> clicks =
+        Stream.generate(() -> request("POST", link, FORM, ONE_CLICK)).limit(30).toList();
+    assertThat(clicks).allSatisfy(click -> assertThat(click.join().statusCode()).isEqualTo(200));
+    assertThat(status("POST", link, ONE_CLICK)).isEqualTo(200);
+    assertThat(events(id))
+        .containsOnlyOnce("\"type\":\"unsubscribed\"")
+        .contains("\"list\":\"news\"");
+    assertThat(node.http("shop", "/v1/suppressions/ada@example.net", "").body())
+        .contains("\"account\":\"shop\",\"list\":\"news\",\"reason\":\"unsubscribed\"");
+    assertThat(node.http("shop", "/suppressionlist", "").body()).doesNotContain("ada@");
+    assertThat(node.http("other", "/v1/suppressions", "").body()).doesNotContain("ada@");
+
+    awaitSuppressed(send("shop", "news", "ada@example.net"));
+    assertThat(text(node.arrived(send("shop", "", "ada@example.net"))))
+        .doesNotContain("List-Unsubscribe");
+    node.arrived(send("shop", "offers", "ada@example.net"));
+    node.arrived(send("other", "news", "ada@example.net"));
+
+    assertThat(node.delete("shop", "/v1/suppressions/ada@example.net").statusCode()).isEqualTo(404);
+    assertThat(node.delete("shop", "/v1/suppressions/ada@example.net?list=news").statusCode())
+        .isEqualTo(200);
+    node.arrived(send("shop", "news", "ada@example.net"));
+    assertThat(status("POST", link, ONE_CLICK)).isEqualTo(200);
+    assertThat(EVENT.matcher(events(id)).results()).hasSize(2);
+  }
+
+  @Test
+  void smtp_names_the_list_in_a_header_and_an_own_link_is_left_alone() throws Exception {
+    String header = "From: news@example.com\r\nX-Mailraft-Unsubscribe-List: news";
+    String own = header + "\r\nList-Unsubscribe: <https://example.com/own>";
+    assertThat(
+            text(
+                node.arrived(
+                    SigningNode.id(
+                        node.send(Port.OPEN, "shop", "news@example.com", "bob@example.net", own)))))
+        .containsOnlyOnce("\nList-Unsubscribe")
+        .contains("example.com/own");
+
+    Received message =
+        node.arrived(
+            SigningNode.id(
+                node.send(Port.OPEN, "shop", "news@example.com", "bob@example.net", header)));
+    assertThat(text(message)).doesNotContain("X-Mailraft");
+    String multipart =
+        "--b\r\nContent-Disposition: form-data; name=\"List-Unsubscribe\"\r\n\r\nOne-Click\r\n--b--\r\n";
+    assertThat(
+            request("POST", link(message), "multipart/form-data; boundary=b", multipart)
+                .join()
+                .statusCode())
+        .isEqualTo(200);
+    awaitSuppressed(
+        SigningNode.id(node.send(Port.OPEN, "shop", "news@example.com", "bob@example.net", own)));
+  }
+
+  @Test
+  void the_template_of_a_batch_names_the_list() throws Exception {
+    node.http(
+        "shop",
+        "/v1/messages/batch",
+        "{'template': {'from': 'news@example.com', 'text': 'Hello', 'unsubscribeList': 'news'}, 'messages': [{'to': 'batch@example.net'}]}");
+    assertThat(text(node.arrivedAt("batch@example.net"))).containsPattern(LINK);
+  }
+
+  @Test
+  void the_listener_serves_nothing_else_and_invalid_requests_change_nothing() throws Exception {
+    String link = link(node.arrived(send("shop", "news", "eve@example.net")));
+    for (String path :
+        List.of("/", "/metrics", "/healthz", "/v1/suppressions", "/console/", link + "AAAA")) {
+      assertThat(status("GET", path, "")).as(path).isEqualTo(404);
+      assertThat(status("POST", path, ONE_CLICK)).as(path).isEqualTo(404);
+    }
+    assertThat(status("POST", link, "")).isEqualTo(400);
+    assertThat(status("POST", link, ONE_CLICK + "&a=" + "b".repeat(5_000))).isEqualTo(413);
+    assertThat(status("DELETE", link, "")).isEqualTo(405);
+    assertThat(node.http("shop", "/v1/suppressions/eve@example.net", "").statusCode())
+        .isEqualTo(404);
+  }
+
+  @Test
+  void an_account_that_must_keep_complaints_cannot_change_them_by_any_call() throws Exception {
+    node.set(SigningNode.account("kept").setKeepComplaints(true));
+    unsubscribe("kept", "kim@example.net");
+    assertThat(
+            node.http(
+                    "auditor",
+                    "/v1/suppressions",
+                    "{'address': 'kim@example.net', 'account': 'kept', 'reason': 'complaint'}")
+                .statusCode())
+        .isEqualTo(200);
+    String before = node.http("kept", "/v1/suppressions.csv", "").body();
+    assertThat(before).contains(",kept,complaint,", ",kept,unsubscribed,", ",news\n");
+
+    assertThat(
+            List.of(
+                node.delete("kept", "/v1/suppressions/kim@example.net"),
+                node.delete("kept", "/v1/suppressions/KIM@example.net?list=NEWS"),
+                node.delete("kept", "/suppressionlist?id=kim@example.net"),
+                node.http("kept", "/suppressionlist", "{'address': 'kim@example.net'}"),
+                node.http(
+                    "kept",
+                    "/v1/suppressions",
+                    "{'address': 'kim@example.net', 'list': 'news', 'until': '2020-01-01'}")))
+        .allSatisfy(
+            response -> assertThat(response.statusCode()).as(response.body()).isEqualTo(403));
+    for (String path : List.of("/v1/suppressions.csv", "/v1/suppressions/remove")) {
+      assertThat(node.postCsv("kept", path, before).body()).contains("\"skipped\":2");
+    }
+    assertThat(node.http("kept", "/v1/suppressions.csv", "").body()).isEqualTo(before);
+
+    assertThat(node.postCsv("kept", "/v1/suppressions.csv", "own@example.net").body())
+        .contains("\"added\":1");
+    assertThat(node.delete("kept", "/v1/suppressions/own@example.net").statusCode()).isEqualTo(200);
+    assertThat(node.postCsv("auditor", "/v1/suppressions/remove", before).body())
+        .contains("\"removed\":2");
+  }
+
+  @Test
+  void a_later_account_with_the_same_name_inherits_nothing() throws Exception {
+    node.set(SigningNode.account("reused"));
+    unsubscribe("reused", "lea@example.net");
+    node.remove("reused");
+    node.set(SigningNode.account("reused"));
+    assertThat(node.http("reused", "/v1/suppressions", "").body()).doesNotContain("lea@");
+    node.arrived(send("reused", "news", "lea@example.net"));
+
+    Matcher old =
+        OLD_ACCOUNT.matcher(node.http("auditor", "/v1/suppressions/lea@example.net", "").body());
+    assertThat(old.find()).isTrue();
+    String path = "/v1/suppressions/lea@example.net?list=news&account=" + old.group(1);
+    assertThat(node.delete("reused", path).statusCode()).isEqualTo(403);
+    assertThat(node.delete("auditor", path).statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void mail_of_a_list_waits_while_the_url_is_missing() throws Exception {
+    String id =
+        id(
+            node.http(
+                "shop",
+                "/v1/messages",
+                "{'from': 'news@example.com', 'to': 'late@example.net', 'text': 'Hello', 'unsubscribeList': 'news', 'sendAt': '1h'}"));
+    String link = link(node.arrived(send("shop", "news", "early@example.net")));
+    String document = node.document();
+    node.apply(document.replaceAll("(?m)^unsubscribe:.*\\n( .*\\n)*", ""));
+    try {
+      assertThat(
+              node.http(
+                      "shop",
+                      "/v1/messages",
+                      "{'from': 'news@example.com', 'to': 'late@example.net', 'text': 'Hello', 'unsubscribeList': 'news'}")
+                  .body())
+          .contains("unsubscribe.url");
+      assertThat(node.patch("shop", "/v1/messages/" + id, "{\"sendAt\": \"1s\"}").statusCode())
+          .isEqualTo(200);
+      Await.until(
+          SigningNode.TIMEOUT, "a deferral", () -> events(id).contains("No link to unsubscribe"));
+      assertThat(status("POST", link, ONE_CLICK)).isEqualTo(200);
+    } finally {
+      node.apply(document);
+    }
+    assertThat(text(node.arrived(id))).containsPattern(LINK);
+  }
+}
