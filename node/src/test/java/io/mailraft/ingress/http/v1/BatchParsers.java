@@ -1,5 +1,9 @@
 package io.mailraft.ingress.http.v1;
 
+import io.mailraft.ingress.http.submission.ApiClient;
+import java.net.InetAddress;
+import io.mailraft.ingress.submission.SenderRights;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
@@ -80,7 +84,7 @@ public final class BatchParsers {
   public static Object options(byte[] json) throws IOException {
     return options(
         json,
-        reader -> new SubmissionOptionsReader(reader, CONTEXT, true, () -> Set.of("default")));
+        reader -> new SubmissionOptionsReader(reader, CONTEXT, new ApiClient("", InetAddress.getLoopbackAddress(), true, "", SenderRights.UNLIMITED), () -> Set.of("default")));
   }
 
   private static JsonReader reader(byte[] json, SpoolFile file) throws IOException {
