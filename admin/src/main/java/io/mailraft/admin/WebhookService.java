@@ -6,10 +6,17 @@ import static io.mailraft.admin.call.ErrorStatus.respond;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.call.Caller;
+import io.mailraft.api.admin.ClearRefusedEventsRequest;
+import io.mailraft.api.admin.ClearRefusedEventsResponse;
 import io.mailraft.api.admin.Event;
+import io.mailraft.api.admin.ListRefusedEventsRequest;
+import io.mailraft.api.admin.ListRefusedEventsResponse;
 import io.mailraft.api.admin.ListWebhooksRequest;
 import io.mailraft.api.admin.ListWebhooksResponse;
 import io.mailraft.api.admin.ReadEventsRequest;
+import io.mailraft.api.admin.RefusedEvent;
+import io.mailraft.api.admin.RemoveWebhookRequest;
+import io.mailraft.api.admin.RemoveWebhookResponse;
 import io.mailraft.api.admin.ReplayWebhookRequest;
 import io.mailraft.api.admin.ReplayWebhookResponse;
 import io.mailraft.api.admin.RetryWebhookRequest;
@@ -18,7 +25,9 @@ import io.mailraft.api.admin.TestWebhookRequest;
 import io.mailraft.api.admin.TestWebhookResponse;
 import io.mailraft.api.admin.WebhookInfo;
 import io.mailraft.api.admin.WebhooksGrpc;
+import io.mailraft.api.stored.StoredRefusedEvent;
 import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
@@ -55,9 +64,7 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
             () ->
                 error(
                     Status.NOT_FOUND,
-                    "the cluster document has no webhook "
-                        + name
-                        + "; mailraft webhook list shows all"));
+                    "the cluster has no webhook " + name + "; mailraft webhook list shows all"));
   }
 
   @Override
@@ -68,6 +75,7 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
         () -> {
           ListWebhooksResponse.Builder response = ListWebhooksResponse.newBuilder();
           webhooks.list().forEach(status -> response.addWebhooks(info(status)));
+          webhooks.listOfAccounts().forEach(status -> response.addWebhooks(info(status)));
           return response.build();
         });
   }
@@ -85,12 +93,14 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
     return Caller.current().seesCredentials() ? response.text() : "";
   }
 
-  private static WebhookInfo info(WebhookControl.Status status) {
-    boolean failing = status.state().getFailures() > 0;
+  private WebhookInfo info(WebhookControl.Status status) {
     return WebhookInfo.newBuilder()
         .setName(status.endpoint().name())
         .setUrl(url(status.endpoint()))
-        .setState(status.disabled() ? "disabled" : failing ? "failing" : "active")
+        .setState(status.word())
+        .setAccount(
+            status.endpoint().owner().map(owner -> AccountIds.name(owner.accountId())).orElse(""))
+        .setRefused(webhooks.refused(status.endpoint()).size())
         .setLagMillis(status.lag().toMillis())
         .setFailures(status.state().getFailures())
         .setFailingSinceMillis(status.state().getFailingSinceMillis())
@@ -153,6 +163,54 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
                       .map(Instant::toEpochMilli)
                       .orElse(0L))
               .build();
+        });
+  }
+
+  @Override
+  public void listRefusedEvents(
+      ListRefusedEventsRequest request, StreamObserver<ListRefusedEventsResponse> observer) {
+    respond(
+        observer,
+        () ->
+            ListRefusedEventsResponse.newBuilder()
+                .addAllEvents(
+                    webhooks.refused(endpoint(request.getName())).stream()
+                        .map(WebhookService::refused)
+                        .toList())
+                .build());
+  }
+
+  private static RefusedEvent refused(StoredRefusedEvent event) {
+    return RefusedEvent.newBuilder()
+        .setId(event.getId())
+        .setType(event.getType())
+        .setTimeMillis(event.getTimeMillis())
+        .setMessage(event.getMessage())
+        .setRecipient(event.getRecipient())
+        .setRefusedMillis(event.getRefusedMillis())
+        .setError(failure(event.getError()))
+        .build();
+  }
+
+  @Override
+  public void clearRefusedEvents(
+      ClearRefusedEventsRequest request, StreamObserver<ClearRefusedEventsResponse> observer) {
+    respond(
+        observer,
+        () ->
+            ClearRefusedEventsResponse.newBuilder()
+                .setRemoved(webhooks.clearRefused(endpoint(request.getName())))
+                .build());
+  }
+
+  @Override
+  public void removeWebhook(
+      RemoveWebhookRequest request, StreamObserver<RemoveWebhookResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          webhooks.remove(endpoint(request.getName()));
+          return RemoveWebhookResponse.getDefaultInstance();
         });
   }
 

@@ -133,10 +133,12 @@ final class ConfigurationPageTest {
       if (RANGE.matcher(range).matches()) {
         boolean duration = range.matches(".*[0-9](ms|s|m|h|d)");
         ConfigProblems problems = new ConfigProblems(key);
-        settings(document(key, duration ? "0ms" : "0"), problems);
-        assertThat(problems.text())
-            .as(key)
-            .contains("0" + (duration ? "ms" : "") + " is not in " + range);
+        String outside =
+            duration
+                ? "0ms"
+                : range.startsWith("0 to ") ? "9" + range.substring("0 to ".length()) : "0";
+        settings(document(key, outside), problems);
+        assertThat(problems.text()).as(key).contains(outside + " is not in " + range);
       }
       List<String> words = new ArrayList<>();
       for (String path : known) {

@@ -18,6 +18,8 @@ import io.mailraft.feedback.report.SignedReturnPaths;
 import io.mailraft.feedback.unsubscribe.UnsubscribeLinks;
 import io.mailraft.feedback.unsubscribe.UnsubscribeService;
 import io.mailraft.feedback.unsubscribe.UnsubscriptionRecorder;
+import io.mailraft.feedback.webhook.AccountWebhookEndpoints;
+import io.mailraft.feedback.webhook.AccountWebhooks;
 import io.mailraft.feedback.webhook.WebhookClient;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookSenders;
@@ -36,12 +38,14 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Creates, starts and stops the parts of a node that report the results of mail to its senders. */
 public final class FeedbackModule implements AutoCloseable {
   private final NodeContext context;
   private final SignedReturnPaths returnPaths;
   private final SrsSenders forwardedSenders;
+  private final AccountWebhooks accountWebhooks;
   private final WebhookSenders webhooks;
   private final WebhookControl webhookControl;
   private final QuotaMonitor quotaMonitor;
@@ -69,14 +73,21 @@ public final class FeedbackModule implements AutoCloseable {
     this.forwardedSenders = policy.forwardedSenders();
     Queue queue = context.queue();
     InstantSource clock = context.clock();
+    this.accountWebhooks =
+        new AccountWebhooks(
+            queue.entries(),
+            security.secrets(),
+            policy.access().accounts(),
+            () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
+            clock);
     WebhookClient client =
         new WebhookClient(
             dns,
-            security.secrets()::get,
+            accountWebhooks::secretsOf,
             Authorities.load(context.config().delivery().authorities()),
             clock);
-    this.webhooks = new WebhookSenders(queue, client, clock, context.metrics());
-    this.webhookControl = new WebhookControl(queue, client, clock);
+    this.webhooks = new WebhookSenders(queue, accountWebhooks, client, clock, context.metrics());
+    this.webhookControl = new WebhookControl(queue, accountWebhooks, client, clock);
     this.quotaMonitor = new QuotaMonitor(queue, clock);
     Authenticator accounts = policy.access().authenticator();
     // Notifications and forwarded reports stay out of the zones of accounts.
@@ -155,9 +166,20 @@ public final class FeedbackModule implements AutoCloseable {
         .map(domain -> new ReportSettings(domain, postmaster, List.of(), false));
   }
 
-  /** Registers the HTTP call for complaints with a server. */
+  /** Registers the HTTP calls for complaints and for the webhooks of accounts with a server. */
   public void register(ServerBuilder server, HttpApi api) {
     ComplaintEndpoint.register(server, api.shared(), reports);
+    AccountWebhookEndpoints.register(server, api.selfService(), accountWebhooks, webhookControl);
+  }
+
+  /** Reads the webhooks of accounts. Call after the node has joined, and before it accepts mail. */
+  public void readWebhooks() {
+    accountWebhooks.start();
+  }
+
+  /** Returns the header fields that the webhooks of an account ask for. Does not block. */
+  public Set<String> webhookFields(String accountId) {
+    return accountWebhooks.headerFields(accountId);
   }
 
   /** Returns the part of the path of claims that adds the fields for one-click unsubscribe. */

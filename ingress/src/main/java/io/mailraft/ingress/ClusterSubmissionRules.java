@@ -1,17 +1,21 @@
 package io.mailraft.ingress;
 
+import com.google.common.collect.Sets;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.queue.Queue;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Rules for the messages of clients, from the cluster document and the queue. */
 final class ClusterSubmissionRules implements SubmissionRules {
   private final Queue queue;
+  private final Function<String, Set<String>> accountFields;
 
-  ClusterSubmissionRules(Queue queue) {
+  ClusterSubmissionRules(Queue queue, Function<String, Set<String>> accountFields) {
     this.queue = queue;
+    this.accountFields = accountFields;
   }
 
   @Override
@@ -21,7 +25,12 @@ final class ClusterSubmissionRules implements SubmissionRules {
 
   @Override
   public Set<String> keptFields(Optional<String> accountId) {
-    return Set.of();
+    Set<String> ofOperator =
+        queue.settings().orElse(ClusterDocumentSettings.NONE).webhooks().headerFields();
+    return accountId
+        .map(accountFields)
+        .<Set<String>>map(own -> Sets.union(ofOperator, own))
+        .orElse(ofOperator);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.mailraft.ingress;
 
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.ingress.http.resend.ResendApi;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.submission.HttpAcceptMetrics;
@@ -9,6 +10,8 @@ import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
+import io.mailraft.ingress.http.v1.KeyEndpoints;
+import io.mailraft.ingress.http.v1.SelfService;
 import io.mailraft.ingress.http.v1.V1Api;
 import io.mailraft.ingress.http.v1.events.EventsApi;
 import io.mailraft.ingress.http.zonemta.ZoneMtaApi;
@@ -40,6 +43,7 @@ public final class HttpApi implements AutoCloseable {
   private final V1Api v1;
   private final EventsApi events;
   private final ResendApi resend;
+  private final SelfService selfService;
   private volatile boolean open;
 
   HttpApi(
@@ -79,6 +83,12 @@ public final class HttpApi implements AutoCloseable {
     v1 = new V1Api(shared, node.router(), suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
+    selfService =
+        new SelfService(
+            shared,
+            access.accounts(),
+            () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
+            audit);
   }
 
   /**
@@ -91,6 +101,12 @@ public final class HttpApi implements AutoCloseable {
     v1.register(server, adminCalls);
     events.register(server);
     resend.register(server);
+    KeyEndpoints.register(server, selfService);
+  }
+
+  /** Returns the common parts of the calls with which accounts manage their keys and webhooks. */
+  public SelfService selfService() {
+    return selfService;
   }
 
   /** Returns what the calls of other modules share with these calls. */

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -51,7 +52,9 @@ public final class IngressModule {
    *
    * @param uploads uploads of messages to the queue
    * @param events returns the receiver of the events of the SMTP listener with a name
-   * @param audit records changes of the suppression list
+   * @param audit records changes of the suppression list, and of keys and webhooks
+   * @param webhookFields returns the header fields that the webhooks of the account with an id ask
+   *     for; does not block
    * @throws IOException if the certificate of a listener cannot be used
    */
   public IngressModule(
@@ -59,7 +62,8 @@ public final class IngressModule {
       PolicyModule policy,
       MessageSubmission uploads,
       Function<String, SmtpEvents> events,
-      SuppressionAccess.Audit audit)
+      SuppressionAccess.Audit audit,
+      Function<String, Set<String>> webhookFields)
       throws IOException {
     this.context = context;
     this.access = policy.access();
@@ -74,7 +78,7 @@ public final class IngressModule {
             context.clock(),
             HeapBudget.ofHeap(),
             policy.hooks()::acquire,
-            new ClusterSubmissionRules(context.queue()));
+            new ClusterSubmissionRules(context.queue(), webhookFields));
     this.api = new HttpApi(context, policy, path, audit);
     for (SmtpConfig listener : config.smtp()) {
       add(listener, path, EmailAddresses::domainOf, access.security(listener.tls()));

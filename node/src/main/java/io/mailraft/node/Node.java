@@ -196,7 +196,13 @@ public final class Node implements AutoCloseable {
             queue, nodeMetrics::accepted, clusterLog.acceptance()::onRefused, System::nanoTime);
     this.uploads = admin.observe(metered);
     this.ingress =
-        new IngressModule(context, policy, uploads, nodeMetrics::smtp, admin.audit()::add);
+        new IngressModule(
+            context,
+            policy,
+            uploads,
+            nodeMetrics::smtp,
+            admin.audit()::add,
+            feedback::webhookFields);
     feedback.addReportListener(ingress, metered);
 
     this.sourceAddresses =
@@ -333,6 +339,7 @@ public final class Node implements AutoCloseable {
     IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
     security.startDkimTasks(background, delivery.dns(), directory.resolve("keys"));
     feedback.startKeys();
+    feedback.readWebhooks();
     ingress.start(tasks);
     admin.start();
     feedback.start();

@@ -101,6 +101,7 @@ public final class ErrorStatus {
     return switch (reason) {
       case INVALID -> Status.INVALID_ARGUMENT;
       case UNKNOWN -> Status.NOT_FOUND;
+      case FORBIDDEN -> Status.PERMISSION_DENIED;
       case EXISTS -> Status.ALREADY_EXISTS;
       case LIMIT -> Status.RESOURCE_EXHAUSTED;
     };

@@ -5,6 +5,7 @@ import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.feedback.UnsubscribeSettings;
 import io.mailraft.config.hook.HookReader;
+import io.mailraft.config.hook.SelfServiceLimits;
 import io.mailraft.config.hook.WebhookReader;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.quota.QuotaReader;
@@ -47,6 +48,7 @@ public final class ClusterDocumentReader {
                 "blocklistPause", ClusterDocumentSettings.BLOCKLIST_PAUSE, PAUSE_MIN, PAUSE_MAX),
             dkimProvider(root.section("dkim")),
             WebhookReader.read(root.section("webhooks"), zones.keySet()),
+            SelfServiceLimits.read(root.section("selfService")),
             ReplyRuleReader.rules(root),
             notifications(root.section("notifications"), root.section("mailerDaemon")),
             SuppressionSettings.read(root.section("suppression")),

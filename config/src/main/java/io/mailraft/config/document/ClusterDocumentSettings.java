@@ -6,6 +6,7 @@ import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.feedback.UnsubscribeSettings;
 import io.mailraft.config.hook.ContentCheck;
 import io.mailraft.config.hook.HookSettings;
+import io.mailraft.config.hook.SelfServiceLimits;
 import io.mailraft.config.hook.Webhooks;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.receiver.AutomationRule;
@@ -43,6 +44,7 @@ import java.util.stream.Stream;
  *     blocklisted
  * @param dkimProvider domain whose DKIM keys sign all mail in addition to those of its sender
  * @param webhooks endpoints that receive events
+ * @param selfService limits of the API keys and webhooks that accounts manage themselves
  * @param replies the operator's own rules for refusals, in the order in which they are tried
  * @param notifications settings of delivery status notifications
  * @param suppression when entries are added to the suppression list automatically
@@ -59,6 +61,7 @@ public record ClusterDocumentSettings(
     Duration blocklistPause,
     Optional<String> dkimProvider,
     Webhooks webhooks,
+    SelfServiceLimits selfService,
     List<ReplyRule> replies,
     NotificationSettings notifications,
     SuppressionSettings suppression,
@@ -92,6 +95,7 @@ public record ClusterDocumentSettings(
         blocklistPause,
         dkimProvider,
         webhooks,
+        selfService,
         replies,
         notifications,
         suppression,
@@ -156,6 +160,7 @@ public record ClusterDocumentSettings(
         BLOCKLIST_PAUSE,
         Optional.empty(),
         Webhooks.NONE,
+        SelfServiceLimits.DEFAULT,
         List.of(),
         NotificationSettings.DEFAULT,
         SuppressionSettings.NONE,

@@ -4,9 +4,10 @@ import io.mailraft.config.value.Cidr;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
- * Endpoint of the operator's application that receives events.
+ * Endpoint of an application that receives events.
  *
  * @param url http or https
  * @param secrets names of the stored secrets that sign the requests, each with its own signature
@@ -15,6 +16,8 @@ import java.util.List;
  * @param requestBytesMax maximum size of a request with several events
  * @param timeout timeout of a whole request
  * @param allowedNetworks private networks in which the endpoint can be
+ * @param headerFields header fields of the message that its events contain, in lower case
+ * @param owner empty for an endpoint of the cluster document
  */
 public record WebhookConfig(
     String name,
@@ -26,7 +29,20 @@ public record WebhookConfig(
     long requestBytesMax,
     Duration timeout,
     List<Cidr> allowedNetworks,
-    SecretHeaders secretHeaders) {
+    SecretHeaders secretHeaders,
+    List<String> headerFields,
+    Optional<Owner> owner) {
+  /** Header field in which listmonk names the campaign of a message. */
+  public static final String LISTMONK_CAMPAIGN = "x-listmonk-campaign";
+
+  /**
+   * Account that has created an endpoint. The endpoint receives only events of this account.
+   *
+   * @param eventAgeMax age at which the endpoint loses an event that it has not accepted
+   * @param createdMillis time of the first event, Unix milliseconds
+   * @param revision changes with each change of the endpoint, also of its secrets
+   */
+  public record Owner(String accountId, Duration eventAgeMax, long createdMillis, long revision) {}
 
   /** Format of the requests. */
   public enum Format {
@@ -35,11 +51,46 @@ public record WebhookConfig(
     /** One form for each failed delivery, as ZoneMTA sends it. */
     ZONEMTA,
     /** One JSON event for each request, with the headers and signatures of Resend. */
-    RESEND
+    RESEND,
+    /** One JSON object for each bounce or complaint, as the bounce API of listmonk expects it. */
+    LISTMONK;
+
+    /** Returns the header fields that the events of an endpoint with this format need. */
+    public List<String> headerFields(List<String> requested) {
+      return this == LISTMONK ? List.of(LISTMONK_CAMPAIGN) : requested;
+    }
   }
 
   public WebhookConfig {
     secrets = List.copyOf(secrets);
     allowedNetworks = List.copyOf(allowedNetworks);
+    headerFields = List.copyOf(headerFields);
+  }
+
+  /** Creates an endpoint of the cluster document that asks for no header fields. */
+  public WebhookConfig(
+      String name,
+      URI url,
+      List<String> secrets,
+      Format format,
+      EventFilter events,
+      int batch,
+      long requestBytesMax,
+      Duration timeout,
+      List<Cidr> allowedNetworks,
+      SecretHeaders secretHeaders) {
+    this(
+        name,
+        url,
+        secrets,
+        format,
+        events,
+        batch,
+        requestBytesMax,
+        timeout,
+        allowedNetworks,
+        secretHeaders,
+        List.of(),
+        Optional.empty());
   }
 }

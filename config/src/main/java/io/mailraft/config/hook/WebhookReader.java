@@ -4,15 +4,19 @@ import com.google.re2j.Pattern;
 import io.mailraft.config.hook.WebhookConfig.Format;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.config.value.SecretNames;
+import io.mailraft.config.value.TextForm;
 import io.mailraft.config.yaml.YamlSection;
 import java.net.URI;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Reader of the section {@code webhooks}. */
@@ -24,12 +28,20 @@ public final class WebhookReader {
 
   public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /** Each endpoint has its own series of metrics, and reads all events. */
-  private static final int ENDPOINTS_MAX = 100;
+  /**
+   * Maximum number of different header fields of all endpoints, because they are stored with each
+   * message.
+   */
+  public static final int HEADER_FIELDS_MAX = 10;
+
+  /** Each endpoint has its own series of metrics. */
+  private static final int ENDPOINTS_MAX = 1_000;
+
+  private static final TextForm FIELD_NAME = TextForm.of("a-z0-9_-", 1, 60);
 
   private static final int FILTER_MAX = 1_000;
   private static final int SECRETS_MAX = 4;
-  private static final int NETWORKS_MAX = 100;
+  static final int NETWORKS_MAX = 100;
   private static final int CHARS_MAX = 256;
 
   /** Prefix of secrets in Standard Webhooks. */
@@ -55,14 +67,23 @@ public final class WebhookReader {
       endpoints.refuse(names.get(ENDPOINTS_MAX), "more than " + ENDPOINTS_MAX + " endpoints");
     }
     Map<String, WebhookConfig> read = new LinkedHashMap<>();
+    Set<String> fields = new HashSet<>();
     for (String name : names) {
       if (!NAME.matcher(name).matches()) {
         endpoints.refuse(name, "the name has 1 to 63 characters (a-z, 0-9, -, _)");
       }
-      read.put(name, endpoint(name, endpoints.section(name), zones));
+      WebhookConfig endpoint = endpoint(name, endpoints.section(name), zones);
+      read.put(name, endpoint);
+      if (fields.addAll(endpoint.headerFields()) && fields.size() > HEADER_FIELDS_MAX) {
+        endpoints.refuse(
+            name,
+            "the endpoints together ask for more than "
+                + HEADER_FIELDS_MAX
+                + " different header fields");
+      }
     }
     section.end();
-    return new Webhooks(bytesMax, read);
+    return new Webhooks(bytesMax, read, fields);
   }
 
   private static WebhookConfig endpoint(String name, YamlSection section, Set<String> zones) {
@@ -84,7 +105,11 @@ public final class WebhookReader {
             section.size("maxRequestBytes", REQUEST_BYTES, 1 << 10, 8 << 20),
             section.duration("timeout", TIMEOUT, Duration.ofSeconds(1), Duration.ofSeconds(30)),
             section.list("allowedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
-            SecretHeaders.read(section, OWN_HEADERS));
+            SecretHeaders.read(section, OWN_HEADERS),
+            format.headerFields(
+                section.list(
+                    "headerFields", List.of(), HEADER_FIELDS_MAX, WebhookReader::headerField)),
+            Optional.empty());
     if (section.isMappingOrAbsent()) {
       checkKeys(section, format);
     }
@@ -102,7 +127,7 @@ public final class WebhookReader {
     if (!section.has("url")) {
       section.refuse("url", "missing; give the URL that receives the events");
     }
-    if (!section.has("secret") && format != Format.ZONEMTA) {
+    if (!section.has("secret") && format != Format.ZONEMTA && format != Format.LISTMONK) {
       section.refuse(
           "secret",
           "missing; give the name of a stored secret, with which the application checks that a"
@@ -112,10 +137,16 @@ public final class WebhookReader {
       if (section.has(key) && format == Format.ZONEMTA) {
         section.refuse(
             key, "cannot be used with format: zonemta, which has one request for each failure");
-      } else if (section.has(key) && format == Format.RESEND && !key.equals("events")) {
+      } else if (section.has(key) && format != Format.STANDARD && !key.equals("events")) {
         section.refuse(
-            key, "cannot be used with format: resend, which has one request for each event");
+            key,
+            "cannot be used with format: "
+                + AsciiCase.lower(format.name())
+                + ", which has one request for each event");
       }
+    }
+    if (section.has("headerFields") && format != Format.STANDARD) {
+      section.refuse("headerFields", "can only be used with format: standard");
     }
   }
 
@@ -144,7 +175,26 @@ public final class WebhookReader {
     return account;
   }
 
-  private static String tag(String text) {
+  /**
+   * Returns the name of a header field in lower case.
+   *
+   * @throws IllegalArgumentException if the name is invalid
+   */
+  public static String headerField(String text) {
+    String name = AsciiCase.lower(text);
+    if (!FIELD_NAME.matches(name)) {
+      throw new IllegalArgumentException(
+          ConfigProblems.quoted(text) + " is not the name of a header field, like X-Order-Id");
+    }
+    return name;
+  }
+
+  /**
+   * Returns a tag of a filter.
+   *
+   * @throws IllegalArgumentException if the tag is empty or too long
+   */
+  public static String tag(String text) {
     if (text.isEmpty() || text.length() > CHARS_MAX) {
       throw new IllegalArgumentException("a tag has 1 to " + CHARS_MAX + " characters");
     }

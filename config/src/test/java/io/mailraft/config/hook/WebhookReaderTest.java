@@ -1,6 +1,7 @@
 package io.mailraft.config.hook;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.document.ClusterDocumentYaml;
@@ -52,5 +53,20 @@ final class WebhookReaderTest {
     assertThatThrownBy(() -> endpoint("url: 'https://a.example', secret: " + secret))
         .hasMessageContaining("expected the name of a stored secret")
         .hasMessageNotContaining(secret);
+  }
+
+  @Test
+  void all_endpoints_together_ask_for_few_header_fields() {
+    String yaml =
+        """
+    webhooks:
+      endpoints:
+        a: { url: "https://example.com/", secret: s, headerFields: [a, b, c, d, e, f] }
+        b: { url: "https://example.com/", secret: s, headerFields: [A, g, h, i, j%s] }
+    """;
+    assertThatCode(() -> ClusterDocumentYaml.parse(yaml.formatted(""), "x.yaml"))
+        .doesNotThrowAnyException();
+    assertThatCode(() -> ClusterDocumentYaml.parse(yaml.formatted(", k"), "x.yaml"))
+        .hasMessageContaining("more than 10 different header fields");
   }
 }

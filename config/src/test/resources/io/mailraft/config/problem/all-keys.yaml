@@ -69,6 +69,7 @@ quotas:
     example.com: { unlimited: true }
 blocklistPause: 6h
 dkim: { provider: provider.example }
+selfService: { maxKeys: 10, maxWebhooks: 5, maxWebhooksTotal: 1000, maxEventAge: 1d, allowedNetworks: [192.0.2.0/24] }
 webhooks:
   maxBytes: 1GiB
   endpoints:
@@ -76,6 +77,7 @@ webhooks:
       url: https://shop.example.com/mail-events
       secret: [webhook-2026, webhook-2025]
       format: standard
+      headerFields: [X-Order-Id]
       events: [delivered, bounced]
       zones: bulk
       accounts: [ann]

@@ -69,6 +69,9 @@ public final class ReportRecorder {
         refusal
             .map(found -> ReplyCategories.stored(found.category()))
             .orElse(ReplyCategory.REPLY_CATEGORY_UNSPECIFIED);
+    boolean unknown =
+        isFinalRecipient(delivery, report)
+            && refusal.filter(found -> found.unknownRecipients().contains(recipient)).isPresent();
     boolean known =
         queue.addReport(
             AddReport.newBuilder()
@@ -78,6 +81,7 @@ public final class ReportRecorder {
                 .setText(report.reply())
                 .setHost(report.host())
                 .setCategory(category)
+                .setAddressUnknown(unknown)
                 .setToken(token(report))
                 .build());
     String id = message.id().toString();
@@ -92,9 +96,6 @@ public final class ReportRecorder {
         report.reply(),
         known ? "" : ", timeline deleted");
     String account = SuppressionAccounts.of(message.envelope());
-    boolean unknown =
-        isFinalRecipient(delivery, report)
-            && refusal.filter(found -> found.unknownRecipients().contains(recipient)).isPresent();
     if (report.kind() == ReportKind.COMPLAINT_REPORT) {
       suppression.addComplaint(recipient, account, id);
     } else if (unknown) {

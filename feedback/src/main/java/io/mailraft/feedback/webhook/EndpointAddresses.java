@@ -8,6 +8,7 @@ import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -81,18 +82,32 @@ public final class EndpointAddresses {
     if (found.isEmpty()) {
       found = lookup(host, endpoint.timeout().toMillis());
     }
+    // An account must not learn the names and addresses of the operator's network.
+    if (endpoint.owner().isPresent()
+        && found.stream().noneMatch(address -> isAllowed(address, endpoint.allowedNetworks()))) {
+      throw new IOException(notPublic(endpoint.url()));
+    }
     if (found.isEmpty()) {
       throw new IOException("host " + host + " has no address");
     }
-    return allowed(endpoint, found);
+    return allowed(endpoint.url(), endpoint.allowedNetworks(), found);
+  }
+
+  /** Returns the error for an account whose URL leads to no allowed address. */
+  static String notPublic(URI url) {
+    return "host " + url.getHost() + " has no public address";
   }
 
   /** Returns why no request can be sent to an endpoint, as far as this is known without DNS. */
   public static Optional<String> problem(WebhookConfig endpoint) {
+    return problem(endpoint.url(), endpoint.allowedNetworks());
+  }
+
+  static Optional<String> problem(URI url, List<Cidr> allowedNetworks) {
     try {
-      List<InetAddress> found = withoutDns(endpoint.url().getHost());
+      List<InetAddress> found = withoutDns(url.getHost());
       if (!found.isEmpty()) {
-        var _ = allowed(endpoint, found);
+        var _ = allowed(url, allowedNetworks, found);
       }
       return Optional.empty();
     } catch (IOException e) {
@@ -100,12 +115,12 @@ public final class EndpointAddresses {
     }
   }
 
-  private static List<InetAddress> allowed(WebhookConfig endpoint, List<InetAddress> found)
-      throws IOException {
+  private static List<InetAddress> allowed(
+      URI url, List<Cidr> allowedNetworks, List<InetAddress> found) throws IOException {
     List<InetAddress> allowed =
-        found.stream().filter(address -> isAllowed(address, endpoint.allowedNetworks())).toList();
+        found.stream().filter(address -> isAllowed(address, allowedNetworks)).toList();
     if (allowed.isEmpty()) {
-      String host = endpoint.url().getHost();
+      String host = url.getHost();
       String address = found.getFirst().getHostAddress();
       throw new IOException(
           (host.equals(address) ? address : host + " has the address " + address + ", which")

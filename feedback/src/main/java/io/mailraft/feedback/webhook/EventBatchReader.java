@@ -3,7 +3,6 @@ package io.mailraft.feedback.webhook;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
@@ -19,10 +18,6 @@ import java.util.Optional;
  * and closes the reader.
  */
 final class EventBatchReader implements AutoCloseable {
-  private static final int PAGE = 200;
-
-  /** Minimum time between two reads if no event matches. Other log entries would cause reads. */
-  private static final Duration READ_INTERVAL = Duration.ofMillis(50);
 
   /** Maximum time for which matching events wait for others while old events are read. */
   private static final Duration COLLECT_MAX = Duration.ofMillis(500);
@@ -31,10 +26,13 @@ final class EventBatchReader implements AutoCloseable {
   private final EventSelector selector;
   private final RequestFormat format;
   private final WebhookConfig endpoint;
-  private final EventStream stream;
+  private final SharedEventReader.Subscription stream;
 
   /** Events of the last page that are not part of a batch yet. */
   private final Deque<StreamPage.Item> rest = new ArrayDeque<>();
+
+  /** Lost events that the next batch reports. */
+  private Optional<WebhookBatch.Lost> unreported;
 
   private EventCursor pageEnd;
   private EventCursor position;
@@ -43,21 +41,27 @@ final class EventBatchReader implements AutoCloseable {
   /**
    * @param position cursor before the first event
    * @param positionMillis time of the last event before the cursor; 0 if unknown
+   * @param unreported lost events before the cursor that the first batch reports
    */
   EventBatchReader(
       MessageHistory history,
+      SharedEventReader events,
       EventJson json,
       WebhookConfig endpoint,
       EventCursor position,
-      long positionMillis) {
+      long positionMillis,
+      Optional<WebhookBatch.Lost> unreported) {
+    this.unreported = unreported;
     this.history = history;
-    this.selector = new EventSelector(endpoint.events(), history);
+    this.selector =
+        new EventSelector(
+            endpoint.events(), endpoint.owner().map(WebhookConfig.Owner::accountId), history);
     this.format = new RequestFormat(json, history);
     this.endpoint = endpoint;
     this.position = position;
     this.pageEnd = position;
     this.positionMillis = positionMillis;
-    this.stream = history.follow(position);
+    this.stream = events.subscribe(endpoint, position);
   }
 
   /**
@@ -66,7 +70,8 @@ final class EventBatchReader implements AutoCloseable {
    * @throws QueueException if this node's replica stops
    */
   WebhookBatch next(Duration wait) throws QueueException, InterruptedException {
-    Collector collector = new Collector();
+    Collector collector = new Collector(unreported);
+    unreported = Optional.empty();
     long start = System.nanoTime();
     while (true) {
       while (!rest.isEmpty()) {
@@ -78,21 +83,19 @@ final class EventBatchReader implements AutoCloseable {
         positionMillis = Math.max(positionMillis, item.event().what().getStampMillis());
       }
       position = pageEnd;
+      positionMillis = Math.max(positionMillis, stream.positionMillis());
       Duration left =
           (collector.isEmpty() ? wait : COLLECT_MAX).minusNanos(System.nanoTime() - start);
       if (!left.isPositive()) {
         return collector.batch(false);
       }
-      StreamPage page = stream.next(PAGE, collector.isEmpty() ? left : Duration.ZERO);
+      StreamPage page = stream.next(collector.isEmpty() ? left : Duration.ZERO);
       if (page.idle() && !collector.isEmpty()) {
         return collector.batch(false);
       }
       collector.addGap(page);
       rest.addAll(page.events());
       pageEnd = page.end();
-      if (rest.isEmpty() && !page.idle()) {
-        Thread.sleep(READ_INTERVAL); // Limits the reads per second.
-      }
     }
   }
 
@@ -113,7 +116,8 @@ final class EventBatchReader implements AutoCloseable {
     EventCursor cursor = position;
     StreamPage page;
     do {
-      page = history.between(cursor, end, PAGE);
+      EventCursor after = cursor;
+      page = stream.read(() -> history.between(after, end, SharedEventReader.PAGE));
       if (page.gap() && lost.isEmpty()) {
         return Optional.empty();
       }
@@ -129,15 +133,19 @@ final class EventBatchReader implements AutoCloseable {
   private Optional<RequestFormat.Entry> encode(StreamPage.Item item) {
     return RequestFormat.includes(endpoint.format(), item.event().what().getKind())
             && selector.matches(item.event())
-        ? Optional.of(format.encode(endpoint.format(), item))
+        ? Optional.of(format.encode(endpoint, item))
         : Optional.empty();
   }
 
   /** Events of the next batch. */
   private final class Collector {
     private final List<RequestFormat.Entry> entries = new ArrayList<>();
-    private Optional<WebhookBatch.Lost> lost = Optional.empty();
+    private Optional<WebhookBatch.Lost> lost;
     private long bytes;
+
+    Collector(Optional<WebhookBatch.Lost> lost) {
+      this.lost = lost;
+    }
 
     boolean isEmpty() {
       return entries.isEmpty() && lost.isEmpty();

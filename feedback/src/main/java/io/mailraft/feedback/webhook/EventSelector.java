@@ -5,40 +5,65 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.hook.EventFilter;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.query.MessageHistory;
 import java.util.List;
+import java.util.Optional;
 
 /** Selection of the events that match a filter. */
 public final class EventSelector {
   private final EventFilter filter;
+  private final Optional<String> owner;
   private final MessageHistory history;
 
   /** Creates a selector. The history has the zones of a message's deliveries. */
   public EventSelector(EventFilter filter, MessageHistory history) {
+    this(filter, Optional.empty(), history);
+  }
+
+  /**
+   * @param owner id of the only account whose events match
+   */
+  EventSelector(EventFilter filter, Optional<String> owner, MessageHistory history) {
+    this.owner = owner;
     this.filter = filter;
     this.history = history;
   }
 
   /** Returns whether an event matches the filter. */
   public boolean matches(MessageEvent event) {
-    if (!matches(filter.types(), EventNames.of(event.what()))) {
+    if ((owner.isPresent() && !owner.equals(owner(event)))
+        || !matches(filter.types(), EventNames.of(event.what()))
+        || !matches(filter.accounts(), account(event))) {
       return false;
     }
     if (event.message().id().equals(MessageId.CLUSTER)) {
       AddClusterEvent cluster = event.what().getCluster();
-      return filter.tags().isEmpty()
-          && matches(filter.accounts(), Quotas.account(cluster.getAccount()))
-          && matches(filter.zones(), cluster.getZone());
+      return filter.tags().isEmpty() && matches(filter.zones(), cluster.getZone());
     }
     Envelope envelope = event.message().envelope();
-    return matches(filter.accounts(), Quotas.account(MessageOwner.userName(envelope)))
-        && (filter.tags().isEmpty()
+    return (filter.tags().isEmpty()
             || envelope.getTagsList().stream().anyMatch(filter.tags()::contains))
         && (filter.zones().isEmpty() || matchesZone(event));
+  }
+
+  /** Returns the id of the account that may read an event; empty if only operators may. */
+  private static Optional<String> owner(MessageEvent event) {
+    return event.message().id().equals(MessageId.CLUSTER)
+        ? Optional.of(event.what().getCluster().getAccountId()).filter(id -> !id.isEmpty())
+        : MessageOwner.of(event.message().envelope());
+  }
+
+  /** Returns the name by which a filter selects the account of an event; empty if it has none. */
+  static String account(MessageEvent event) {
+    return Quotas.account(
+        event.message().id().equals(MessageId.CLUSTER)
+            ? owner(event).map(AccountIds::name).orElse(event.what().getCluster().getAccount())
+            : MessageOwner.userName(event.message().envelope()));
   }
 
   private static boolean matches(List<String> allowed, String value) {

@@ -2,12 +2,16 @@ package io.mailraft.feedback.webhook;
 
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
+import io.mailraft.api.EventNames;
 import io.mailraft.api.StandardWebhooks;
+import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.policy.json.Json;
+import io.mailraft.queue.model.MessageEvent;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +22,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Formats of requests: Standard Webhooks, the form that ZoneMTA sends for each bounce, and Resend's
- * events.
+ * Formats of requests: Standard Webhooks, the form that ZoneMTA sends for each bounce, Resend's
+ * events, and listmonk's bounces.
  */
 final class RequestFormat {
   private static final String ID_PREFIX = "msg_";
@@ -41,13 +45,33 @@ final class RequestFormat {
    * @param body JSON object, or a complete form
    */
   @SuppressWarnings("ArrayRecordComponent") // Events are never compared.
-  record Entry(String id, int shard, long millis, byte[] body) {}
+  record Entry(String id, int shard, long millis, Subject subject, byte[] body) {}
+
+  /**
+   * What an event is about.
+   *
+   * @param message id of the message; empty if the event has none
+   */
+  record Subject(String type, String message, String recipient) {
+    static final Subject TEST = new Subject("test", "", "");
+    static final Subject GAP = new Subject("gap", "", "");
+
+    static Subject of(MessageEvent event) {
+      AddClusterEvent cluster = event.what().getCluster();
+      return event.message().id().equals(MessageId.CLUSTER)
+          ? new Subject(EventNames.of(event.what()), cluster.getMessage(), cluster.getRecipient())
+          : new Subject(
+              EventNames.of(event.what()), event.message().id().toString(), event.recipient());
+    }
+  }
 
   /** Returns whether a format has requests for an event. */
   static boolean includes(WebhookConfig.Format format, EventKind kind) {
     return switch (format) {
       case STANDARD -> true;
       case RESEND -> ResendEvents.includes(kind);
+      case LISTMONK ->
+          kind == EventKind.EVENT_COMPLAINED || includes(WebhookConfig.Format.ZONEMTA, kind);
       case ZONEMTA ->
           kind == EventKind.EVENT_BOUNCED
               || kind == EventKind.EVENT_EXPIRED
@@ -55,13 +79,17 @@ final class RequestFormat {
     };
   }
 
-  Entry encode(WebhookConfig.Format format, StreamPage.Item item) {
+  Entry encode(WebhookConfig endpoint, StreamPage.Item item) {
     return new Entry(
         item.id(),
         item.shard(),
         item.event().what().getStampMillis(),
-        switch (format) {
-          case STANDARD -> Json.bytes(json -> events.write(json, item.event(), item.id()));
+        Subject.of(item.event()),
+        switch (endpoint.format()) {
+          case STANDARD ->
+              Json.bytes(
+                  json -> events.write(json, item.event(), item.id(), endpoint.headerFields()));
+          case LISTMONK -> ListmonkBounces.of(item.event());
           case RESEND -> ResendEvents.of(item.event(), history);
           case ZONEMTA ->
               form(
@@ -82,6 +110,7 @@ final class RequestFormat {
         id,
         0,
         untilMillis,
+        Subject.GAP,
         Json.bytes(
             json -> {
               json.writeStartObject();
@@ -99,17 +128,26 @@ final class RequestFormat {
     Entry event =
         switch (format) {
           case STANDARD -> sampleEvent(now);
+          case LISTMONK ->
+              new Entry(
+                  Long.toHexString(now.toEpochMilli()) + "-test",
+                  0,
+                  now.toEpochMilli(),
+                  Subject.TEST,
+                  ListmonkBounces.sample());
           case RESEND ->
               new Entry(
                   Long.toHexString(now.toEpochMilli()) + "-test",
                   0,
                   now.toEpochMilli(),
+                  Subject.TEST,
                   ResendEvents.sample(now));
           case ZONEMTA ->
               new Entry(
                   Long.toHexString(now.toEpochMilli()) + "-test",
                   0,
                   now.toEpochMilli(),
+                  Subject.TEST,
                   form(
                       "000000000000000000",
                       "recipient@example.com",
@@ -129,6 +167,7 @@ final class RequestFormat {
         id,
         0,
         now.toEpochMilli(),
+        Subject.TEST,
         Json.bytes(
             json -> {
               json.writeStartObject();
@@ -150,7 +189,7 @@ final class RequestFormat {
       WebhookConfig.Format format, List<Entry> entries, String batchId) {
     return switch (format) {
       case STANDARD -> List.of(new WebhookRequest(batchId, MediaType.JSON, body(entries)));
-      case RESEND ->
+      case RESEND, LISTMONK ->
           entries.stream()
               .map(entry -> new WebhookRequest(id(entry.id()), MediaType.JSON, entry.body()))
               .toList();

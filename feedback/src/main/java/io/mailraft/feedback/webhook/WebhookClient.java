@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,7 @@ public final class WebhookClient implements AutoCloseable {
   private static final TextForm SECONDS = TextForm.digits(9);
 
   private final EndpointAddresses addresses;
-  private final StoredSecrets secrets;
+  private final Function<WebhookConfig, StoredSecrets> secrets;
   private final InstantSource clock;
   private final TrustManagerFactory authorities;
 
@@ -78,12 +79,13 @@ public final class WebhookClient implements AutoCloseable {
   private @Nullable ClientFactory factory;
 
   /**
+   * @param secrets returns the secrets that an endpoint can use
    * @param authorities authorities that sign the certificates of endpoints
    * @param clock wall clock, for the timestamps of requests
    */
   public WebhookClient(
       DnsResolver dns,
-      StoredSecrets secrets,
+      Function<WebhookConfig, StoredSecrets> secrets,
       TrustManagerFactory authorities,
       InstantSource clock) {
     this.addresses = new EndpointAddresses(dns);
@@ -162,14 +164,14 @@ public final class WebhookClient implements AutoCloseable {
         headers.set("svix-" + name, Objects.requireNonNull(headers.get("webhook-" + name)));
       }
     }
-    secrets.values(endpoint.secretHeaders()).forEach(headers::set);
+    secrets.apply(endpoint).values(endpoint.secretHeaders()).forEach(headers::set);
     return headers.build();
   }
 
   private List<byte[]> keys(WebhookConfig endpoint) throws IOException {
     List<byte[]> keys = new ArrayList<>();
     for (String name : endpoint.secrets()) {
-      String secret = secrets.text(name);
+      String secret = secrets.apply(endpoint).text(name);
       try {
         keys.add(StandardWebhooks.key(secret));
       } catch (IllegalArgumentException e) {

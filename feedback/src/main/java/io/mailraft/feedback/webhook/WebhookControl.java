@@ -1,14 +1,17 @@
 package io.mailraft.feedback.webhook;
 
+import io.mailraft.api.stored.StoredRefusedEvent;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
+import io.mailraft.security.account.AccountException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,9 +21,14 @@ public final class WebhookControl {
   private final WebhookClient client;
   private final InstantSource clock;
   private final WebhookStates states;
+  private final RefusedEvents refused;
+  private final AccountWebhooks ofAccounts;
 
   /** Creates the control. The client sends the requests of tests. */
-  public WebhookControl(Queue queue, WebhookClient client, InstantSource clock) {
+  public WebhookControl(
+      Queue queue, AccountWebhooks ofAccounts, WebhookClient client, InstantSource clock) {
+    this.ofAccounts = ofAccounts;
+    this.refused = new RefusedEvents(queue.entries(), clock);
     this.queue = queue;
     this.client = client;
     this.clock = clock;
@@ -34,9 +42,14 @@ public final class WebhookControl {
    * @param lag age of the oldest event that the endpoint has not accepted
    */
   public record Status(
-      WebhookConfig endpoint, StoredWebhook state, boolean disabled, Duration lag) {}
+      WebhookConfig endpoint, StoredWebhook state, boolean disabled, Duration lag) {
+    /** Returns active, failing or disabled. */
+    public String word() {
+      return disabled ? "disabled" : state.getFailures() > 0 ? "failing" : "active";
+    }
+  }
 
-  /** Returns the states of all endpoints, in the order of the cluster document. */
+  /** Returns the states of the endpoints of the cluster document, in its order. */
   public List<Status> list() {
     List<Status> list = new ArrayList<>();
     queue
@@ -52,7 +65,52 @@ public final class WebhookControl {
     return list;
   }
 
-  private Status status(WebhookConfig endpoint) {
+  /**
+   * Returns the states of the endpoints that accounts have created, by account. Their failures are
+   * no problems of the cluster.
+   */
+  public List<Status> listOfAccounts() {
+    ofAccounts.refresh();
+    return ofAccounts
+        .all()
+        .sorted(
+            Comparator.comparing(
+                    (WebhookConfig endpoint) -> endpoint.owner().orElseThrow().accountId())
+                .thenComparing(WebhookConfig::name))
+        .map(this::status)
+        .toList();
+  }
+
+  /** Returns the events that were set aside because an endpoint refuses them, oldest first. */
+  public List<StoredRefusedEvent> refused(WebhookConfig endpoint) {
+    return refused.list(endpoint.name());
+  }
+
+  /** Empties the list of {@link #refused}. Returns the number of its events. */
+  public int clearRefused(WebhookConfig endpoint) throws QueueException {
+    return refused.clear(endpoint.name());
+  }
+
+  /**
+   * Removes an endpoint that an account has created.
+   *
+   * @throws AccountException if the endpoint is in the cluster document, or was removed meanwhile
+   */
+  public void remove(WebhookConfig endpoint) throws AccountException, QueueException {
+    WebhookConfig.Owner owner =
+        endpoint
+            .owner()
+            .orElseThrow(
+                () ->
+                    new AccountException(
+                        AccountException.Reason.INVALID,
+                        "webhook "
+                            + endpoint.name()
+                            + " is in the cluster document; remove it there"));
+    ofAccounts.remove(owner.accountId(), endpoint.name());
+  }
+
+  Status status(WebhookConfig endpoint) {
     StoredWebhook state =
         states
             .get(endpoint.name())
@@ -88,8 +146,12 @@ public final class WebhookControl {
     return problems;
   }
 
-  /** Returns an endpoint of the cluster document. */
+  /** Returns an endpoint of the cluster document or of an account. */
   public Optional<WebhookConfig> find(String name) {
+    if (name.startsWith(AccountWebhooks.ID_PREFIX)) {
+      ofAccounts.refresh();
+      return ofAccounts.find(name);
+    }
     return queue
         .assignment()
         .flatMap(
@@ -99,6 +161,7 @@ public final class WebhookControl {
 
   /** Sends an invented event and returns the response. */
   public WebhookResponse test(WebhookConfig endpoint) throws InterruptedException {
+    ofAccounts.refresh(); // Another node can have created the endpoint and its secret a moment ago.
     return client.send(endpoint, RequestFormat.sample(endpoint.format(), clock.instant()));
   }
 

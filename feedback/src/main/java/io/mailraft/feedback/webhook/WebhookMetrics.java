@@ -1,26 +1,37 @@
 package io.mailraft.feedback.webhook;
 
+import io.mailraft.config.hook.WebhookConfig;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Metrics of webhooks. The number of series is limited, like that of endpoints. */
+/**
+ * Metrics of webhooks. Each endpoint of the cluster document has its own series. The endpoints of
+ * accounts share their counters, and have no lag, because the operator cannot repair them.
+ */
 final class WebhookMetrics {
   private static final String WEBHOOK = "webhook";
+
+  /** Label of the endpoints of accounts. No endpoint can have this name. */
+  private static final String ACCOUNTS = "(accounts)";
 
   private final MeterRegistry registry;
   private final ToDoubleFunction<String> lagSeconds;
   private final Map<String, Meters> endpoints = new ConcurrentHashMap<>();
 
-  private record Meters(Gauge lag, Counter successes, Counter failures, Counter events) {
+  private record Meters(Optional<Gauge> lag, Counter successes, Counter failures, Counter events) {
     List<Meter> all() {
-      return List.of(lag, successes, failures, events);
+      return Stream.<Meter>concat(lag.stream(), Stream.of(successes, failures, events)).toList();
     }
   }
 
@@ -32,8 +43,9 @@ final class WebhookMetrics {
     this.lagSeconds = lagSeconds;
   }
 
-  /** Sets the names of all endpoints. Call on one thread. */
-  void names(Set<String> names) {
+  /** Sets all endpoints. Call on one thread. */
+  void endpoints(Collection<WebhookConfig> all) {
+    Set<String> names = all.stream().map(WebhookMetrics::label).collect(Collectors.toSet());
     endpoints
         .entrySet()
         .removeIf(
@@ -47,13 +59,29 @@ final class WebhookMetrics {
     names.forEach(name -> endpoints.computeIfAbsent(name, this::register));
   }
 
+  private static String label(WebhookConfig endpoint) {
+    return endpoint.owner().isPresent() ? ACCOUNTS : endpoint.name();
+  }
+
+  /** Counts events that were read from the database. */
+  void read(int events) {
+    Counter.builder("mailraft.webhook.events.read")
+        .description("Events that were read from the database for all endpoints")
+        .register(registry)
+        .increment(events);
+  }
+
+  private Gauge lag(String name) {
+    return Gauge.builder("mailraft.webhook.lag", name, lagSeconds)
+        .description("Age of the oldest event that the endpoint has not accepted")
+        .baseUnit("seconds")
+        .tag(WEBHOOK, name)
+        .register(registry);
+  }
+
   private Meters register(String name) {
     return new Meters(
-        Gauge.builder("mailraft.webhook.lag", name, lagSeconds)
-            .description("Age of the oldest event that the endpoint has not accepted")
-            .baseUnit("seconds")
-            .tag(WEBHOOK, name)
-            .register(registry),
+        name.equals(ACCOUNTS) ? Optional.empty() : Optional.of(lag(name)),
         requests(name, "success"),
         requests(name, "failure"),
         Counter.builder("mailraft.webhook.events")
@@ -70,15 +98,15 @@ final class WebhookMetrics {
         .register(registry);
   }
 
-  void responded(String name, WebhookResponse response) {
-    Meters meters = endpoints.get(name);
+  void responded(WebhookConfig endpoint, WebhookResponse response) {
+    Meters meters = endpoints.get(label(endpoint));
     if (meters != null) {
       (response.isSuccess() ? meters.successes() : meters.failures()).increment();
     }
   }
 
-  void accepted(String name, int events) {
-    Meters meters = endpoints.get(name);
+  void accepted(WebhookConfig endpoint, int events) {
+    Meters meters = endpoints.get(label(endpoint));
     if (meters != null) {
       meters.events().increment(events);
     }

@@ -4,6 +4,7 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
@@ -15,8 +16,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -53,9 +56,25 @@ final class WebhookSender {
 
   private static final int ERROR_CHARS_MAX = 300;
 
+  /** Like {@link #BATCH_INTERVAL}, for the endpoints of accounts, of which there are many. */
+  private static final Duration ACCOUNT_BATCH_INTERVAL = Duration.ofSeconds(1);
+
+  /** Limits of the events after a batch that a {@link RefusalSearch} gets. */
+  private static final int FOLLOWING_MAX = 100;
+
+  private static final int FOLLOWING_BYTES_MAX = 128 << 10;
+
+  /**
+   * Old events are skipped when they exceed the maximum age by this part of it, so that there are
+   * few gaps.
+   */
+  private static final int AGE_TOLERANCE_DIVISOR = 10;
+
   private final WebhookConfig endpoint;
   private final WebhookStates states;
   private final Queue queue;
+  private final SharedEventReader events;
+  private final RefusedEvents refused;
   private final EventJson json;
   private final WebhookClient client;
   private final WebhookMetrics metrics;
@@ -63,6 +82,10 @@ final class WebhookSender {
   private final Semaphore changes = new Semaphore(0);
   private final Thread thread;
   private volatile boolean open = true;
+
+  /** Ids of events after the present batch that the endpoint has accepted as probes. */
+  private final Set<String> sentEarly = new HashSet<>();
+
   private boolean retryNow;
 
   private WebhookStates.Versioned stored =
@@ -77,6 +100,7 @@ final class WebhookSender {
       WebhookConfig endpoint,
       WebhookStates states,
       Queue queue,
+      SharedEventReader events,
       EventJson json,
       WebhookClient client,
       WebhookMetrics metrics,
@@ -85,6 +109,8 @@ final class WebhookSender {
     this.endpoint = endpoint;
     this.states = states;
     this.queue = queue;
+    this.events = events;
+    this.refused = new RefusedEvents(queue.entries(), clock);
     this.json = json;
     this.client = client;
     this.metrics = metrics;
@@ -146,8 +172,10 @@ final class WebhookSender {
    * Reads the state and writes it again. The write fails if this node has not applied a newer state
    * yet, and it makes the writes of an earlier sender fail.
    */
-  private void takeOver(Instant start) throws QueueException, StateChangedException {
+  private void takeOver(Instant start)
+      throws QueueException, StateChangedException, InterruptedException {
     changes.drainPermits();
+    sentEarly.clear();
     Optional<WebhookStates.Versioned> found = states.get(endpoint.name());
     StoredWebhook state =
         found
@@ -194,7 +222,10 @@ final class WebhookSender {
           state = deliver(state, batch);
           confirmed = false;
           if (!batch.full()) {
-            pauseUntil(begin + BATCH_INTERVAL.toNanos());
+            pauseUntil(
+                begin
+                    + (endpoint.owner().isPresent() ? ACCOUNT_BATCH_INTERVAL : BATCH_INTERVAL)
+                        .toNanos());
           }
         } else if (!batch.end().toString().equals(stored.state().getCursor())
             && (!confirmed || System.nanoTime() - written > POSITION_INTERVAL.toNanos())) {
@@ -211,7 +242,19 @@ final class WebhookSender {
 
   private EventBatchReader reader(MessageHistory history, StoredWebhook state) {
     return new EventBatchReader(
-        history, json, endpoint, EventCursor.parse(state.getCursor()), state.getCursorMillis());
+        history,
+        events,
+        json,
+        endpoint,
+        EventCursor.parse(state.getCursor()),
+        state.getCursorMillis(),
+        lost(state));
+  }
+
+  private static Optional<WebhookBatch.Lost> lost(StoredWebhook state) {
+    return state.getLostUntilMillis() == 0
+        ? Optional.empty()
+        : Optional.of(new WebhookBatch.Lost(state.getLostFromMillis(), state.getLostUntilMillis()));
   }
 
   private static void pauseUntil(long nanos) throws InterruptedException {
@@ -221,7 +264,8 @@ final class WebhookSender {
     }
   }
 
-  private StoredWebhook write(StoredWebhook next) throws QueueException, StateChangedException {
+  private StoredWebhook write(StoredWebhook next)
+      throws QueueException, StateChangedException, InterruptedException {
     stored = states.write(endpoint.name(), next, stored.revision());
     return next;
   }
@@ -236,11 +280,7 @@ final class WebhookSender {
     if (state.getBatchEnd().isEmpty()) {
       return Optional.empty();
     }
-    Optional<WebhookBatch.Lost> lost =
-        state.getLostUntilMillis() == 0
-            ? Optional.empty()
-            : Optional.of(
-                new WebhookBatch.Lost(state.getLostFromMillis(), state.getLostUntilMillis()));
+    Optional<WebhookBatch.Lost> lost = lost(state);
     EventCursor end = EventCursor.parse(state.getBatchEnd());
     if (!batchId(state, end, lost).equals(state.getBatchId())) {
       return Optional.empty();
@@ -262,10 +302,12 @@ final class WebhookSender {
             endpoint.events().toString()));
   }
 
+  /**
+   * Returns the state while a batch is sent. The failures of a batch that it replaces still count.
+   */
   private StoredWebhook sending(StoredWebhook state, WebhookBatch batch) {
-    return StoredWebhook.newBuilder()
-        .setCursor(state.getCursor())
-        .setCursorMillis(state.getCursorMillis())
+    return state.toBuilder()
+        .clearDisabledUrl()
         .setBatchEnd(batch.end().toString())
         .setBatchId(batchId(state, batch.end(), batch.lost()))
         .setBatchMillis(batch.startMillis())
@@ -303,43 +345,151 @@ final class WebhookSender {
                 entries.addFirst(RequestFormat.gap(lost.fromMillis(), lost.untilMillis()));
               }
             });
-    List<WebhookRequest> open =
-        entries.isEmpty()
-            ? List.of()
-            : RequestFormat.requests(endpoint.format(), entries, sending.getBatchId());
+    List<RequestFormat.Entry> waiting = new ArrayList<>(entries);
+    waiting.removeIf(entry -> sentEarly.remove(entry.id()));
+    // Other events need another id, because the endpoint can have stored the id of a refused
+    // request.
+    String id = waiting.size() == entries.size() ? sending.getBatchId() : partId(waiting);
+    Delivery delivery = new Delivery(batch);
     StoredWebhook state = sending;
-    while (!open.isEmpty()) {
+    while (!waiting.isEmpty()) {
       awaitChange(state.getNextMillis());
-      Attempt attempt = attempt(open);
-      open = attempt.open();
-      if (attempt.failure().isPresent()) {
-        state = failed(state, attempt.failure().get());
+      skipIfTooOld(state, batch);
+      Attempt attempt = attempt(waiting, id);
+      waiting = new ArrayList<>(attempt.open());
+      Optional<WebhookResponse> failure = attempt.failure();
+      int failures = state.getFailures() + 1;
+      if (failure.isPresent() && RefusalSearch.isDue(failure.get(), failures)) {
+        failure = new RefusalSearch(delivery, failures, waiting, sentEarly).run();
+        id = waiting.size() == attempt.open().size() ? id : partId(waiting);
+      }
+      if (failure.isPresent()) {
+        state = failed(state, failure.get());
       }
     }
     if (state.getFailures() > 0) {
       LOG.info("webhook works again webhook={} failures={}", endpoint.name(), state.getFailures());
     }
-    metrics.accepted(endpoint.name(), entries.size());
+    metrics.accepted(endpoint, entries.size() - delivery.setAside);
     return received(state, batch);
+  }
+
+  /** Returns the id of a request with a part of a batch. */
+  private String partId(List<RequestFormat.Entry> part) {
+    return RequestFormat.id(endpoint.name() + part.stream().map(RequestFormat.Entry::id).toList());
+  }
+
+  /** The endpoint, for the searches of one batch. */
+  private final class Delivery implements RefusalSearch.Target {
+    private final WebhookBatch batch;
+    private int setAside;
+
+    Delivery(WebhookBatch batch) {
+      this.batch = batch;
+    }
+
+    @Override
+    public Optional<WebhookResponse> send(List<RequestFormat.Entry> part)
+        throws InterruptedException {
+      return attempt(part, partId(part)).failure();
+    }
+
+    @Override
+    public List<RequestFormat.Entry> following() throws QueueException, InterruptedException {
+      List<RequestFormat.Entry> found = new ArrayList<>();
+      try (EventBatchReader reader =
+          new EventBatchReader(
+              queue.history(),
+              events,
+              json,
+              endpoint,
+              batch.end(),
+              batch.endMillis(),
+              Optional.empty())) {
+        long bytes = 0;
+        WebhookBatch next;
+        do {
+          next = reader.next(IDLE);
+          found.addAll(next.entries());
+          bytes += next.entries().stream().mapToLong(entry -> entry.body().length).sum();
+        } while (next.full() && found.size() < FOLLOWING_MAX && bytes < FOLLOWING_BYTES_MAX);
+      }
+      return found;
+    }
+
+    @Override
+    public boolean setAside(RequestFormat.Entry event, WebhookResponse refusal)
+        throws QueueException {
+      if (!refused.add(endpoint.name(), event, refusal)) {
+        return false;
+      }
+      setAside++;
+      LOG.warn(
+          "event set aside, because a webhook refuses it webhook={} event={} status={}",
+          endpoint.name(),
+          event.id(),
+          refusal.status());
+      return true;
+    }
+  }
+
+  /**
+   * Moves the endpoint of an account past the events that have waited too long. The next batch
+   * reports the gap.
+   *
+   * @throws StateChangedException if events were skipped
+   */
+  private void skipIfTooOld(StoredWebhook state, WebhookBatch batch)
+      throws QueueException, StateChangedException, InterruptedException {
+    if (endpoint.owner().isEmpty() || batch.entries().isEmpty()) {
+      return;
+    }
+    Duration ageMax = endpoint.owner().get().eventAgeMax();
+    Instant oldest = clock.instant().minus(ageMax);
+    if (batch.startMillis()
+        >= oldest.minus(ageMax.dividedBy(AGE_TOLERANCE_DIVISOR)).toEpochMilli()) {
+      return;
+    }
+    EventCursor cursor = EventCursor.parse(state.getCursor());
+    EventCursor next = queue.history().lowestAt(oldest);
+    if (cursor.hasReached(next)) {
+      return; // The time of an acceptance can be older than its log entry.
+    }
+    var _ =
+        write(
+            state.toBuilder()
+                .setCursor(
+                    (cursor.origin().equals(next.origin()) ? cursor.latest(next) : next).toString())
+                .setCursorMillis(oldest.toEpochMilli())
+                .clearBatchEnd()
+                .clearBatchId()
+                .setLostFromMillis(
+                    batch.lost().map(WebhookBatch.Lost::fromMillis).orElse(batch.startMillis() - 1))
+                .setLostUntilMillis(oldest.toEpochMilli())
+                .build());
+    throw new StateChangedException(endpoint.name());
   }
 
   /**
    * Result of an attempt to send requests.
    *
-   * @param open requests that the endpoint has not accepted
+   * @param open events that the endpoint has not accepted
    * @param failure one of the failures
    */
-  private record Attempt(List<WebhookRequest> open, Optional<WebhookResponse> failure) {}
+  private record Attempt(List<RequestFormat.Entry> open, Optional<WebhookResponse> failure) {}
 
-  private Attempt attempt(List<WebhookRequest> requests) throws InterruptedException {
+  private Attempt attempt(List<RequestFormat.Entry> entries, String id)
+      throws InterruptedException {
+    List<WebhookRequest> requests = RequestFormat.requests(endpoint.format(), entries, id);
     List<WebhookResponse> responses = responses(requests);
-    List<WebhookRequest> left = new ArrayList<>();
+    List<RequestFormat.Entry> left = new ArrayList<>();
     Optional<WebhookResponse> failure = Optional.empty();
     for (int i = 0; i < requests.size(); i++) {
       WebhookResponse response = responses.get(i);
-      metrics.responded(endpoint.name(), response);
+      metrics.responded(endpoint, response);
       if (!response.isSuccess()) {
-        left.add(requests.get(i));
+        // A format has one request for all events, or one for each.
+        left.addAll(requests.size() == 1 ? entries : List.of(entries.get(i)));
         failure = failure.filter(WebhookResponse::isGone).or(() -> Optional.of(response));
       }
     }
@@ -376,7 +526,7 @@ final class WebhookSender {
   }
 
   private StoredWebhook failed(StoredWebhook state, WebhookResponse response)
-      throws QueueException, StateChangedException {
+      throws QueueException, StateChangedException, InterruptedException {
     long now = clock.millis();
     String error = response.failure();
     StoredWebhook.Builder next =
@@ -387,15 +537,19 @@ final class WebhookSender {
     if (response.isGone()) {
       var _ = write(next.setDisabledUrl(endpoint.url().toString()).build());
       LOG.warn("webhook disabled webhook={} status=410", endpoint.name());
+      Optional<String> owner = endpoint.owner().map(WebhookConfig.Owner::accountId);
       queue.addClusterEvent(
           AddClusterEvent.newBuilder()
               .setKind(ClusterEventKind.WEBHOOK_DISABLED)
+              .setAccountId(owner.orElse(""))
+              .setAccount(owner.map(AccountIds::name).orElse(""))
               .setText(
                   "webhook "
                       + endpoint.name()
-                      + " was disabled, because its URL has answered 410 Gone; enable it with:"
-                      + " mailraft webhook retry "
-                      + endpoint.name())
+                      + " was disabled, because its URL has answered 410 Gone; enable it with: "
+                      + (owner.isPresent()
+                          ? "POST /v1/webhooks/" + endpoint.name() + "/retry"
+                          : "mailraft webhook retry " + endpoint.name()))
               .build());
       throw new StateChangedException(endpoint.name());
     }

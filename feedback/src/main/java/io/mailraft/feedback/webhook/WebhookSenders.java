@@ -1,5 +1,6 @@
 package io.mailraft.feedback.webhook;
 
+import com.google.common.collect.Sets;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.hook.Webhooks;
@@ -14,18 +15,24 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Senders of events to the endpoints of the cluster document. They run on the node that leads the
- * control group.
+ * Senders of events to the endpoints of the cluster document and of accounts. They run on the node
+ * that leads the control group.
  */
 public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseable {
   private static final Duration REVIEW_INTERVAL = Duration.ofMillis(500);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration CLEANUP_INTERVAL = Duration.ofHours(1);
+  private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
+
+  /** Heap for the newest events. */
+  private static final long SHARED_BYTES_MAX =
+      Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
 
   private final Queue queue;
   private final WebhookClient client;
@@ -33,13 +40,30 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   private final EventJson json;
   private final WebhookMetrics metrics;
   private final Map<String, WebhookSender> senders = new ConcurrentHashMap<>();
-  private Webhooks known = Webhooks.NONE;
+  private final AccountWebhooks ofAccounts;
+
+  /**
+   * Each kind of endpoint has its own limit of writes, so that accounts do not delay the operator.
+   */
+  private final WebhookStates documentStates;
+
+  private final WebhookStates accountStates;
+
+  /** Runs while there are senders. */
+  private Optional<SharedEventReader> events = Optional.empty();
 
   /**
    * @param clock wall clock, for the times of attempts
    */
   public WebhookSenders(
-      Queue queue, WebhookClient client, InstantSource clock, MeterRegistry metrics) {
+      Queue queue,
+      AccountWebhooks ofAccounts,
+      WebhookClient client,
+      InstantSource clock,
+      MeterRegistry metrics) {
+    this.ofAccounts = ofAccounts;
+    this.documentStates = new WebhookStates(queue.entries());
+    this.accountStates = new WebhookStates(queue.entries());
     this.queue = queue;
     this.client = client;
     this.clock = clock;
@@ -64,18 +88,29 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   }
 
   private void review() {
-    Webhooks configured = configured();
-    if (!configured.equals(known)) {
-      metrics.names(configured.endpoints().keySet());
-      known = configured;
+    ofAccounts.refresh();
+    Map<String, WebhookConfig> endpoints = new LinkedHashMap<>(configured().endpoints());
+    // Without a document that this node understands, the limits of accounts are unknown.
+    if (queue.entries().leading()
+        && queue
+            .assignment()
+            .filter(assignment -> assignment.notUnderstood().isEmpty())
+            .isPresent()) {
+      ofAccounts.all().forEach(endpoint -> endpoints.put(endpoint.name(), endpoint));
     }
-    run(queue.entries().leading() ? configured.endpoints() : Map.of());
+    metrics.endpoints(endpoints.values());
+    run(queue.entries().leading() ? endpoints : Map.of());
   }
 
   private void deleteOldStates() throws QueueException {
     if (queue.entries().leading()) {
-      new WebhookStates(queue.entries())
-          .deleteExcept(configured().endpoints().keySet(), clock.millis());
+      ofAccounts.deleteOrphans();
+      documentStates.deleteExcept(
+          () -> {
+            ofAccounts.refresh();
+            return Sets.union(configured().endpoints().keySet(), ofAccounts.ids());
+          },
+          clock.millis());
     }
   }
 
@@ -93,18 +128,32 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
           sender.end(deadline);
           senders.remove(name);
         });
+    if (endpoints.isEmpty()) {
+      events.ifPresent(SharedEventReader::close);
+      events = Optional.empty();
+    } else if (events.isEmpty()) {
+      events =
+          Optional.of(
+              new SharedEventReader(queue.history(), clock, metrics::read, SHARED_BYTES_MAX));
+      events.get().start();
+    }
     for (WebhookConfig endpoint : endpoints.values()) {
       if (!senders.containsKey(endpoint.name())) {
         WebhookSender sender =
             new WebhookSender(
                 endpoint,
-                new WebhookStates(queue.entries()),
+                endpoint.owner().isPresent() ? accountStates : documentStates,
                 queue,
+                events.orElseThrow(),
                 json,
                 client,
                 metrics,
                 clock,
-                Instant.ofEpochMilli(queue.documents().present().stampMillis()));
+                Instant.ofEpochMilli(
+                    endpoint
+                        .owner()
+                        .map(WebhookConfig.Owner::createdMillis)
+                        .orElseGet(() -> queue.documents().present().stampMillis())));
         senders.put(endpoint.name(), sender);
         sender.start(ended.containsKey(endpoint.name()));
       }

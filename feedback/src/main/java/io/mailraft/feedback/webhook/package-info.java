@@ -1,5 +1,5 @@
 /**
- * Webhooks: events are sent to the HTTP endpoints of the operator's applications.
+ * Webhooks: events are sent to the HTTP endpoints of the operator and of accounts.
  *
  * <h2>Purpose</h2>
  *
@@ -17,7 +17,9 @@
  * <h2>Failure</h2>
  *
  * A failed batch is sent again until the endpoint accepts it. The state of the endpoint, with the
- * time of the next attempt, is replicated.
+ * time of the next attempt, is replicated. An event that the endpoint refuses while it accepts
+ * others is set aside. An endpoint of an account loses events that have waited too long, and gets
+ * the event {@code gap}.
  *
  * <h2>Security</h2>
  *
@@ -26,8 +28,9 @@
  *
  * <h2>Known limits</h2>
  *
- * Each sender reads the whole event stream. A batch is sent after the one before it was accepted,
- * so the throughput of an endpoint depends on its response time.
+ * Senders share one reader of the event stream, but a sender that is far behind reads the database
+ * itself. A batch is sent after the one before it was accepted, so the throughput of an endpoint
+ * depends on its response time.
  */
 @NullMarked
 package io.mailraft.feedback.webhook;

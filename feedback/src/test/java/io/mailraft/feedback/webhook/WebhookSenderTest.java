@@ -1,17 +1,22 @@
 package io.mailraft.feedback.webhook;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.standardwebhooks.Webhook;
 import io.mailraft.api.StandardWebhooks;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.stored.StoredRefusedEvent;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.EventFilter;
 import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.hook.WebhookConfig.Format;
 import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.DnsResolver;
@@ -50,11 +55,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -86,12 +95,16 @@ class WebhookSenderTest {
   private Queue queue;
   private FakeDnsServer dns;
   private WebhookClient client;
+  private SharedEventReader events;
 
   private record Event(String id, String type, String message) {}
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     queue = LoneQueue.start(directory);
+    // Holds about ten events, so that the senders change between memory and the database.
+    events = new SharedEventReader(queue.history(), Instant::now, _ -> {}, 10_000);
+    events.start();
     dns = FakeDnsServer.start().address("inside.example", "127.0.0.1");
     client = client(Authorities.load(Optional.empty()));
   }
@@ -101,9 +114,10 @@ class WebhookSenderTest {
         new DnsResolver(
             new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
             ForkJoinPool.commonPool()),
-        name ->
-            Optional.ofNullable(secrets.get(name))
-                .map(secret -> secret.getBytes(StandardCharsets.UTF_8)),
+        _ ->
+            name ->
+                Optional.ofNullable(secrets.get(name))
+                    .map(secret -> secret.getBytes(StandardCharsets.UTF_8)),
         authorities,
         Instant::now);
   }
@@ -117,6 +131,7 @@ class WebhookSenderTest {
 
   @AfterAll
   void stop() throws Exception {
+    events.close();
     client.close();
     queue.close();
     dns.close();
@@ -154,6 +169,7 @@ class WebhookSenderTest {
             endpoint,
             new WebhookStates(queue.entries()),
             queue,
+            events,
             new EventJson(queue::cluster),
             client,
             new WebhookMetrics(new SimpleMeterRegistry(), name -> 0),
@@ -442,13 +458,204 @@ class WebhookSenderTest {
           TIMEOUT,
           "the batch is confirmed",
           () -> state(endpoint).orElseThrow().getBatchEnd().isEmpty());
-      new WebhookControl(queue, client, this::now).replay(endpoint, Instant.EPOCH);
+      new WebhookStates(queue.entries())
+          .update(endpoint.name(), _ -> WebhookSender.startingAt(queue.history(), Instant.EPOCH));
       sender.onChange();
       Event first = events(receiver.requests()).getFirst();
       Await.until(
           TIMEOUT,
           "the event arrives again",
           () -> events(receiver.requests()).stream().filter(first::equals).count() == 2);
+    }
+  }
+
+  /** Lets the time pass until the next attempt, again and again, until a condition is met. */
+  private void retryUntil(WebhookSender sender, String what, BooleanSupplier condition)
+      throws Exception {
+    Await.until(
+        TIMEOUT,
+        what,
+        () -> {
+          skippedMillis.addAndGet(
+              Math.max(
+                  0,
+                  state(sender.endpoint()).orElseThrow().getNextMillis() - now().toEpochMilli()));
+          sender.onChange();
+          return condition.getAsBoolean();
+        });
+  }
+
+  /** Answers requests by a function, and returns the events of the accepted ones. */
+  private static List<Event> accept(WebhookReceiver receiver, ToIntFunction<String> status) {
+    List<Event> accepted = new CopyOnWriteArrayList<>();
+    receiver.script(
+        request -> {
+          int answer = status.applyAsInt(request.body());
+          if (answer == 200) {
+            accepted.addAll(events(List.of(request)));
+          }
+          return Answer.of(answer);
+        });
+    return accepted;
+  }
+
+  private List<StoredRefusedEvent> refused(WebhookSender sender) {
+    return new RefusedEvents(queue.entries(), this::now).list(sender.endpoint().name());
+  }
+
+  private int failures(WebhookSender sender) {
+    return state(sender.endpoint()).orElseThrow().getFailures();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"422, 100", "500, 100", "400, 1"})
+  void an_event_that_is_always_refused_is_set_aside_and_the_others_arrive_once(
+      int status, int batch) throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      List<Event> accepted = accept(receiver, body -> body.contains("poison") ? status : 200);
+      WebhookSender sender =
+          send(endpoint(receiver.url("/"), Format.STANDARD, EventFilter.ALL, batch));
+      MessageId poison = submit("ann", "poison");
+      retryUntil(sender, "attempts without other events", () -> failures(sender) > 6);
+      assertThat(refused(sender)).isEmpty();
+
+      List<String> others =
+          List.of(submit("ann").toString(), submit("ann").toString(), submit("ann").toString());
+      retryUntil(sender, "the other events", () -> accepted.size() >= others.size());
+
+      assertThat(accepted).extracting(Event::message).containsExactlyInAnyOrderElementsOf(others);
+      assertThat(refused(sender))
+          .extracting(
+              StoredRefusedEvent::getMessage,
+              StoredRefusedEvent::getRecipient,
+              StoredRefusedEvent::getError)
+          .containsExactly(tuple(poison.toString(), "ada@example.net", "status " + status));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"400, accepted", "503, cancelled", "500, cancelled"})
+  void an_endpoint_that_is_down_loses_nothing_even_if_it_accepts_types_that_it_ignores(
+      int status, String failingType) throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      AtomicBoolean down = new AtomicBoolean(true);
+      List<Event> accepted =
+          accept(
+              receiver,
+              body -> down.get() && (status == 400 || body.contains(failingType)) ? status : 200);
+      WebhookSender sender = send(endpoint(receiver.url("/")));
+      for (int i = 0; i < 3; i++) {
+        assertThat(queue.operations().cancel(submit("ann"), 1, "test"))
+            .isEqualTo(MessageOperations.Result.DONE);
+      }
+      retryUntil(sender, "many attempts", () -> failures(sender) > 8);
+      down.set(false);
+      retryUntil(sender, "all events", () -> Set.copyOf(accepted).size() == 6);
+
+      assertThat(refused(sender)).isEmpty();
+    }
+  }
+
+  @Test
+  void an_endpoint_with_a_full_list_keeps_its_events_waiting() throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      var _ = accept(receiver, body -> body.contains("poison") ? 400 : 200);
+      WebhookSender sender = send(endpoint(receiver.url("/")));
+      RefusedEvents list = new RefusedEvents(queue.entries(), this::now);
+      for (int i = 0; i < RefusedEvents.EVENTS_MAX; i++) {
+        assertThat(
+                list.add(
+                    sender.endpoint().name(),
+                    RequestFormat.gap(i, i),
+                    new WebhookResponse(400, "", "", Optional.empty(), Duration.ZERO)))
+            .isTrue();
+      }
+      MessageId poison = submit("ann", "poison");
+      submit("ann");
+      retryUntil(sender, "several searches", () -> failures(sender) > 4);
+      assertThat(refused(sender)).hasSize(RefusedEvents.EVENTS_MAX);
+
+      assertThat(list.clear(sender.endpoint().name())).isEqualTo(RefusedEvents.EVENTS_MAX);
+      submit("ann");
+      retryUntil(sender, "the event is set aside", () -> !refused(sender).isEmpty());
+      assertThat(refused(sender))
+          .extracting(StoredRefusedEvent::getMessage)
+          .containsExactly(poison.toString());
+    }
+  }
+
+  private WebhookConfig ofAccount(String id, URI url, Duration eventAgeMax) {
+    WebhookConfig plain = endpoint(url);
+    return new WebhookConfig(
+        plain.name(),
+        url,
+        plain.secrets(),
+        plain.format(),
+        new EventFilter(List.of(), List.of(), List.of(AccountIds.name(id)), List.of()),
+        plain.batch(),
+        plain.requestBytesMax(),
+        plain.timeout(),
+        plain.allowedNetworks(),
+        SecretHeaders.NONE,
+        List.of(),
+        Optional.of(new WebhookConfig.Owner(id, eventAgeMax, 0, 0)));
+  }
+
+  @Test
+  void an_endpoint_of_an_account_gets_only_the_events_with_its_id() throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      send(ofAccount("ann:new", receiver.url("/"), Duration.ofDays(365)));
+      for (String other : List.of("ann:old", "ann", ":ann", "bob:new", "")) {
+        submit(other);
+        queue.addClusterEvent(
+            AddClusterEvent.newBuilder()
+                .setKind(ClusterEventKind.WEBHOOK_DISABLED)
+                .setAccount("ann")
+                .setAccountId(other)
+                .setText("foreign")
+                .build());
+      }
+      queue.addClusterEvent(
+          AddClusterEvent.newBuilder()
+              .setKind(ClusterEventKind.WEBHOOK_DISABLED)
+              .setAccountId("ann:new")
+              .setText("for ann")
+              .build());
+      MessageId own = submit("ann:new");
+      Await.until(
+          TIMEOUT,
+          "the own events",
+          () ->
+              receiver.requests().toString().contains("for ann")
+                  && receiver.requests().toString().contains(own.toString()));
+
+      assertThat(events(receiver.requests()))
+          .extracting(Event::message)
+          .containsExactly(own.toString());
+      assertThat(receiver.requests().toString()).doesNotContain("foreign");
+    }
+  }
+
+  @Test
+  void an_endpoint_of_an_account_gets_a_gap_instead_of_events_that_are_too_old() throws Exception {
+    try (WebhookReceiver receiver = new WebhookReceiver()) {
+      skippedMillis.set(0);
+      receiver.script(_ -> Answer.of(503));
+      WebhookSender sender = send(ofAccount("ann:1", receiver.url("/"), Duration.ofHours(1)));
+      submit("ann:1");
+      Await.until(TIMEOUT, "it failed", () -> failures(sender) > 0);
+      List<Event> accepted = accept(receiver, _ -> 200);
+      skippedMillis.set(Duration.ofHours(2).toMillis());
+      retryUntil(
+          sender,
+          "the gap",
+          () -> receiver.requests().getLast().body().contains("\"type\":\"gap\""));
+      assertThat(accepted).isEmpty();
+
+      skippedMillis.set(0);
+      MessageId next = submit("ann:1");
+      Await.until(TIMEOUT, "the next event", () -> !accepted.isEmpty());
+      assertThat(accepted).extracting(Event::message).containsExactly(next.toString());
     }
   }
 

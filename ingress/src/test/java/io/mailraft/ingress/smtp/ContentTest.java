@@ -42,7 +42,7 @@ class ContentTest {
           .isEqualTo(
               Envelope.newBuilder()
                   .setSender("sender@example.com")
-                  .setListener("feeder")
+                  .setSenderDomain("shop.example").setListener("feeder")
                   .setOrigin("127.0.0.1")
                   .setOriginHost("[127.0.0.1]")
                   .setHelo("client.example")

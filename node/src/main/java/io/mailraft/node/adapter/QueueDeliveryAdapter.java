@@ -258,9 +258,10 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               String host,
               var _,
               var category,
-              var _) ->
+              boolean addressUnknown) ->
           report
               .setKind(OutcomeKind.BOUNCED)
+              .setAddressUnknown(addressUnknown)
               .setCategory(ReplyCategories.stored(category))
               .setSource(source)
               .setHost(host);

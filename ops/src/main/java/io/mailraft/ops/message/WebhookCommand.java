@@ -1,7 +1,14 @@
 package io.mailraft.ops.message;
 
+import io.mailraft.api.admin.ClearRefusedEventsRequest;
+import io.mailraft.api.admin.ClearRefusedEventsResponse;
+import io.mailraft.api.admin.ListRefusedEventsRequest;
+import io.mailraft.api.admin.ListRefusedEventsResponse;
 import io.mailraft.api.admin.ListWebhooksRequest;
 import io.mailraft.api.admin.ListWebhooksResponse;
+import io.mailraft.api.admin.RefusedEvent;
+import io.mailraft.api.admin.RemoveWebhookRequest;
+import io.mailraft.api.admin.RemoveWebhookResponse;
 import io.mailraft.api.admin.ReplayWebhookRequest;
 import io.mailraft.api.admin.ReplayWebhookResponse;
 import io.mailraft.api.admin.RetryWebhookRequest;
@@ -27,8 +34,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "webhook",
     description = {
-      "Lists, tests and controls the webhooks of the cluster document, which send events to your"
-          + " application.",
+      "Lists, tests and controls the webhooks of the cluster document and of accounts, which send events to applications.",
       "Exit status: 0; 1 if the webhook is unknown, or if the endpoint does not accept a test; 2 if"
           + " the input is invalid; 3 if the node cannot be reached."
     },
@@ -44,7 +50,7 @@ public final class WebhookCommand extends AdminCommand {
     @Parameters(
         index = "0",
         paramLabel = "NAME",
-        description = "Name of the endpoint in the cluster document.")
+        description = "Name of the endpoint, as mailraft webhook list shows it.")
     private String text = "";
   }
 
@@ -58,11 +64,20 @@ public final class WebhookCommand extends AdminCommand {
 
   private static void print(ListWebhooksResponse response, PrintWriter out) {
     if (response.getWebhooksCount() == 0) {
-      out.println("The cluster document has no webhooks.");
+      out.println("There are no webhooks.");
       return;
     }
     ConsoleText.Table table =
-        new ConsoleText.Table("NAME", "STATE", "LAG", "FAILURES", "NEXT ATTEMPT", "ERROR", "URL");
+        new ConsoleText.Table(
+            "NAME",
+            "STATE",
+            "LAG",
+            "FAILURES",
+            "NEXT ATTEMPT",
+            "SET ASIDE",
+            "ACCOUNT",
+            "ERROR",
+            "URL");
     for (WebhookInfo webhook : response.getWebhooksList()) {
       table.row(
           webhook.getName(),
@@ -70,6 +85,8 @@ public final class WebhookCommand extends AdminCommand {
           Duration.ofMillis(webhook.getLagMillis()).toSeconds() + "s",
           webhook.getFailures(),
           webhook.getNextMillis() == 0 ? "" : ConsoleText.time(webhook.getNextMillis()),
+          webhook.getRefused(),
+          webhook.getAccount(),
           webhook.getError(),
           webhook.getUrl());
     }
@@ -156,6 +173,60 @@ public final class WebhookCommand extends AdminCommand {
                     + " were deleted.");
           }
         });
+    return 0;
+  }
+
+  @Command(
+      name = "refused",
+      description =
+          "Shows the events that were set aside, because an endpoint refuses them and accepts others.")
+  int refused(
+      @Mixin Name name,
+      @Option(names = "--clear", description = "Empties the list instead.") boolean clear)
+      throws AdminException {
+    if (clear) {
+      ClearRefusedEventsResponse response =
+          rpc(
+              WebhooksGrpc.getClearRefusedEventsMethod(),
+              ClearRefusedEventsRequest.newBuilder().setName(name.text).build());
+      output(
+          response, out -> out.println("Events removed from the list: " + response.getRemoved()));
+    } else {
+      ListRefusedEventsResponse response =
+          rpc(
+              WebhooksGrpc.getListRefusedEventsMethod(),
+              ListRefusedEventsRequest.newBuilder().setName(name.text).build());
+      output(response, out -> print(response, out));
+    }
+    return 0;
+  }
+
+  private static void print(ListRefusedEventsResponse response, PrintWriter out) {
+    if (response.getEventsCount() == 0) {
+      out.println("No event was set aside.");
+      return;
+    }
+    ConsoleText.Table table =
+        new ConsoleText.Table("TIME", "TYPE", "MESSAGE", "RECIPIENT", "EVENT", "ERROR");
+    for (RefusedEvent event : response.getEventsList()) {
+      table.row(
+          ConsoleText.time(event.getTimeMillis()),
+          event.getType(),
+          event.getMessage(),
+          event.getRecipient(),
+          event.getId(),
+          event.getError());
+    }
+    table.print(out);
+  }
+
+  @Command(name = "remove", description = "Removes an endpoint that an account has created.")
+  int remove(@Mixin Name name) throws AdminException {
+    RemoveWebhookResponse response =
+        rpc(
+            WebhooksGrpc.getRemoveWebhookMethod(),
+            RemoveWebhookRequest.newBuilder().setName(name.text).build());
+    output(response, out -> out.println("The webhook was removed."));
     return 0;
   }
 }

@@ -98,8 +98,7 @@ public final class AutomaticSuppression implements OutcomeSink {
       return;
     }
     Claim claim = bounced.claim();
-    // Some hosts refuse bounces to valid addresses, and strangers choose where reports go.
-    if (claim.message().sender().isEmpty()) {
+    if (!isBadAddress(claim.message().sender(), claim.recipient())) {
       return;
     }
     Optional<Suppression> entry =
@@ -117,8 +116,7 @@ public final class AutomaticSuppression implements OutcomeSink {
    * @param message id of the message that was returned
    */
   public Optional<Suppression> unknownRecipient(String recipient, String account, String message) {
-    // The host has refused this spelling. The entry would stop mail to the usual one.
-    if (DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1))) {
+    if (isVariant(recipient)) {
       return Optional.empty();
     }
     return settings
@@ -219,6 +217,19 @@ public final class AutomaticSuppression implements OutcomeSink {
           AccountIds.name(missing.get(first).getAccount()),
           problems.get(first));
     }
+  }
+
+  /** Returns whether an address counts as bad after a host has said that it does not exist. */
+  public static boolean isBadAddress(String sender, String recipient) {
+    // Some hosts refuse bounces to valid addresses, and strangers choose where reports go.
+    return !sender.isEmpty() && !isVariant(recipient);
+  }
+
+  /**
+   * A host can refuse an unusual spelling of a domain. An entry would stop mail to the usual one.
+   */
+  private static boolean isVariant(String recipient) {
+    return DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1));
   }
 
   private void addWaiting() throws QueueException {

@@ -7,7 +7,8 @@ import io.mailraft.api.stored.StoredEvent;
  *
  * @param message the message
  * @param position position in the timeline, from which a client can request the following events
- * @param recipient address of the delivery; empty if the event belongs to the message as a whole
+ * @param recipient address of the delivery; empty if the event belongs to a whole message with
+ *     several recipients
  * @param what the stored event
  */
 public record MessageEvent(

@@ -152,7 +152,9 @@ public final class MessageHistory {
     return new MessageEvent(
         message,
         EventCursor.format(event.position()),
-        event.details().getSeq() == 0 ? "" : recipients.apply(event.details().getSeq()),
+        event.details().getSeq() == 0 && message.recipients() != 1
+            ? ""
+            : recipients.apply(Math.max(1, event.details().getSeq())),
         event.details());
   }
 
@@ -311,6 +313,20 @@ public final class MessageHistory {
       }
     }
     return now;
+  }
+
+  /**
+   * Like {@link #at}, but returns the lowest such cursor. A reader reaches it even if a shard has
+   * no later event.
+   */
+  public EventCursor lowestAt(Instant time) {
+    EventCursor cursor = at(time);
+    for (int number = 0; number < cursor.shards().size(); number++) {
+      if (group(number).isReadable()) {
+        cursor = cursor.with(number, shard(number).lastEventBefore(cursor.of(number).index()));
+      }
+    }
+    return cursor;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.mailraft.queue.shard.TimelineReader.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Cursor of the event stream: one log position for each shard. All nodes have the same logs, so a
@@ -56,6 +57,28 @@ public record EventCursor(List<Position> shards, String origin) {
   /** Returns whether this cursor is before all events. */
   public boolean isStart() {
     return shards.stream().allMatch(Position.START::equals);
+  }
+
+  /** Returns whether this cursor is at or after another one in each shard. */
+  public boolean hasReached(EventCursor other) {
+    for (int shard = 0; shard < other.shards.size(); shard++) {
+      if (of(shard).compareTo(other.of(shard)) < 0) {
+        return false;
+      }
+    }
+    return origin.equals(other.origin);
+  }
+
+  /**
+   * Returns the cursor with the later position in each shard. The other cursor has the same origin.
+   */
+  public EventCursor latest(EventCursor other) {
+    return new EventCursor(
+        IntStream.range(0, Math.max(shards.size(), other.shards.size()))
+            .mapToObj(
+                shard -> of(shard).compareTo(other.of(shard)) < 0 ? other.of(shard) : of(shard))
+            .toList(),
+        origin);
   }
 
   public EventCursor with(int shard, Position position) {

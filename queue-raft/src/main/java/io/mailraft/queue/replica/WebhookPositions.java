@@ -32,7 +32,9 @@ public final class WebhookPositions {
   }
 
   /**
-   * Returns the events of a shard that an enabled endpoint has not received.
+   * Returns the events of a shard that an enabled endpoint of the cluster document has not
+   * received. Endpoints of accounts keep no events, because an account must not decide how much
+   * history a node stores.
    *
    * @param control applied state of the control group
    * @param shards number of shards, which share the size

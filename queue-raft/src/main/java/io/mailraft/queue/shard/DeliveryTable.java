@@ -791,6 +791,7 @@ final class DeliveryTable {
         StoredEvent.newBuilder()
             .setReply(report.getText())
             .setHost(report.getHost())
+            .setAddressUnknown(report.getAddressUnknown())
             .setCategoryValue(report.getCategoryValue());
     byte[] key = ShardKeys.delivery(delivery);
     byte[] row =

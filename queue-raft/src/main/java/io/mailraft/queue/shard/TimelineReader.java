@@ -125,8 +125,8 @@ public final class TimelineReader {
     view.prefetch(
         ShardKeys.DELIVERY,
         events.stream()
-            .filter(event -> event.details().getSeq() > 0)
-            .map(event -> new DeliveryId(event.message(), event.details().getSeq()))
+            .filter(event -> !event.message().equals(MessageId.CLUSTER))
+            .map(event -> new DeliveryId(event.message(), Math.max(1, event.details().getSeq())))
             .distinct()
             .map(ShardKeys::delivery)
             .toList());
@@ -245,6 +245,20 @@ public final class TimelineReader {
     // client that starts from the beginning misses nothing that is still stored.
     boolean gap = after.compareTo(Position.START) > 0 && after.compareTo(streamStart()) < 0;
     return new Range(references, end[0], gap);
+  }
+
+  /** Returns the position of the last event before a log index, or else the start of the stream. */
+  public Position lastEventBefore(long index) {
+    Position[] last = {streamStart()};
+    view.scanDown(
+        ShardKeys.EVENT_STREAM,
+        ShardKeys.millis(Math.min(last[0].index(), index)),
+        ShardKeys.millis(index),
+        (key, value) -> {
+          last[0] = new Position(ShardKeys.firstMillis(key), EventRow.size(value) - 1);
+          return false;
+        });
+    return last[0];
   }
 
   /** Returns the position before the first event at or after a time; empty if there is none. */

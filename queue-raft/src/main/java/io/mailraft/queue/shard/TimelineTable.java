@@ -224,6 +224,7 @@ final class TimelineTable {
             .setSource(outcome.getSource())
             .setHost(outcome.getHost())
             .setNode(node)
+            .setAddressUnknown(outcome.getAddressUnknown())
             .setCategoryValue(outcome.getCategoryValue());
     if (outcome.hasAttempt()) {
       event.setAttempt(outcome.getAttempt());

@@ -10,6 +10,8 @@ public final class AccountException extends Exception {
     INVALID,
     /** The account or key does not exist. */
     UNKNOWN,
+    /** The request exceeds the rights of the caller. */
+    FORBIDDEN,
     /** The account exists already. */
     EXISTS,
     /** The cluster or account has as many accounts, keys or sessions as possible. */

@@ -110,6 +110,21 @@ public final class AccountStore {
     return info(row(name).orElseThrow(() -> unknown(name)));
   }
 
+  /**
+   * Returns whether an account of the cluster has this id. Reads only memory, which can be a moment
+   * behind.
+   */
+  public boolean isKnown(String id) {
+    return accounts.withId(id).isPresent();
+  }
+
+  /** Returns whether the account with an id was removed. Reads the replica of this node. */
+  public boolean isRemoved(String id) {
+    return row(AccountIds.name(id))
+        .filter(row -> row.value().getInfo().getId().equals(id))
+        .isEmpty();
+  }
+
   private Optional<Row<StoredAccount>> row(String name) {
     return Credentials.isName(name)
         ? entries.get(ClusterAccounts.NAMESPACE, name)
@@ -156,7 +171,7 @@ public final class AccountStore {
   }
 
   /** Change of a stored account. */
-  private interface Edit {
+  interface Edit {
     /**
      * Returns the new value.
      *
@@ -165,7 +180,7 @@ public final class AccountStore {
     StoredAccount apply(Optional<StoredAccount> current) throws AccountException;
   }
 
-  private void edit(String name, Edit edit) throws AccountException, QueueException {
+  void edit(String name, Edit edit) throws AccountException, QueueException {
     // Also writes an unchanged value, because the replica of this node can be behind.
     entries.commit(
         () -> {
@@ -406,24 +421,38 @@ public final class AccountStore {
    * @throws QueueException if the result is unknown after a timeout
    */
   public AddKeyResponse addKey(AddKeyRequest request) throws AccountException, QueueException {
+    return addKey(request, (_, _) -> {});
+  }
+
+  /** Condition for a new key, which is checked again if the account changes at the same time. */
+  interface KeyCheck {
+    void check(Optional<StoredAccount> account, KeyInfo key) throws AccountException;
+  }
+
+  /**
+   * Returns a key with the name, roles, priority and expiry of a request, in their canonical form.
+   */
+  KeyInfo.Builder checked(AddKeyRequest request) throws AccountException {
     if (request.getName().length() > KEY_NAME_CHARS_MAX
         || request.getName().chars().anyMatch(Character::isISOControl)) {
       throw invalid(
           "invalid name of the key; expected at most " + KEY_NAME_CHARS_MAX + " characters");
     }
+    return KeyInfo.newBuilder()
+        .setName(request.getName())
+        .addAllRoles(roles(request.getRolesList()))
+        .setPriority(priority(request.getPriority()))
+        .setUntilMillis(until(request.getUntilMillis()));
+  }
+
+  AddKeyResponse addKey(AddKeyRequest request, KeyCheck condition)
+      throws AccountException, QueueException {
     ApiKey key = ApiKey.create(random);
-    KeyInfo info =
-        KeyInfo.newBuilder()
-            .setId(key.id())
-            .setName(request.getName())
-            .addAllRoles(roles(request.getRolesList()))
-            .setPriority(priority(request.getPriority()))
-            .setUntilMillis(until(request.getUntilMillis()))
-            .setCreatedMillis(clock.millis())
-            .build();
+    KeyInfo info = checked(request).setId(key.id()).setCreatedMillis(clock.millis()).build();
     edit(
         request.getAccount(),
         current -> {
+          condition.check(current, info);
           StoredAccount.Builder next =
               current.orElseThrow(() -> unknown(request.getAccount())).toBuilder();
           if (next.getInfo().getKeysCount() >= KEYS_MAX) {

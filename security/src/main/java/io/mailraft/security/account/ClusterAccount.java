@@ -136,6 +136,13 @@ public record ClusterAccount(
     return KEY + keyId;
   }
 
+  /** Returns the id of the API key in a credential; empty after another kind of login. */
+  static Optional<String> keyId(String credential) {
+    return credential.startsWith(KEY)
+        ? Optional.of(credential.substring(KEY.length()))
+        : Optional.empty();
+  }
+
   /** Returns the account as it is now after a login with a password or key that still exists. */
   public Optional<Account> withCredential(String credential) {
     if (credential.startsWith(KEY)) {

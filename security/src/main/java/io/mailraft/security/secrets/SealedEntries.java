@@ -2,6 +2,7 @@ package io.mailraft.security.secrets;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.mailraft.api.credentials.StoredAccountWebhook;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.SealedSecret;
@@ -38,7 +39,17 @@ public final class SealedEntries<T extends MessageLite> {
   public static final SealedEntries<StoredDkimKey> PROVIDED_DKIM_KEY =
       ofDkimKeys("dkim-provided", "provided DKIM key ");
 
-  private static final List<SealedEntries<?>> ALL = List.of(SECRET, DKIM_KEY, PROVIDED_DKIM_KEY);
+  /** Webhook endpoints that accounts have created. */
+  public static final SealedEntries<StoredAccountWebhook> ACCOUNT_WEBHOOK =
+      new SealedEntries<>(
+          "account-webhooks",
+          "webhook ",
+          StoredAccountWebhook.parser(),
+          StoredAccountWebhook::getSecrets,
+          (webhook, secrets) -> webhook.toBuilder().setSecrets(secrets).build());
+
+  private static final List<SealedEntries<?>> ALL =
+      List.of(SECRET, DKIM_KEY, PROVIDED_DKIM_KEY, ACCOUNT_WEBHOOK);
 
   private static final Logger LOG = LoggerFactory.getLogger(SealedEntries.class);
 

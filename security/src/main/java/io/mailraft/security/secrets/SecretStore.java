@@ -48,14 +48,33 @@ public final class SecretStore implements SecretReader {
     return entries.get(NAMESPACE, name).isPresent();
   }
 
-  /** Creates or replaces a secret. */
-  public void set(String name, byte[] secret) throws SecretsUnavailableException {
+  /**
+   * Encrypts the secret of an entry, which the caller writes.
+   *
+   * @throws SecretsUnavailableException if another node could not decrypt it
+   */
+  public SealedSecret seal(SealedEntries<?> kind, String name, byte[] secret)
+      throws SecretsUnavailableException {
     Optional<String> problem = agreement.problem();
     if (problem.isPresent()) {
       throw new SecretsUnavailableException(problem.get());
     }
+    return key.seal(kind.bound(name), secret);
+  }
+
+  /**
+   * Decrypts the result of {@link #seal}.
+   *
+   * @throws IOException if this node cannot decrypt it
+   */
+  public byte[] open(SealedEntries<?> kind, String name, SealedSecret secret) throws IOException {
+    return key.open(kind.bound(name), secret);
+  }
+
+  /** Creates or replaces a secret. */
+  public void set(String name, byte[] secret) throws SecretsUnavailableException {
     try {
-      entries.put(NAMESPACE, name, key.seal(SealedEntries.SECRET.bound(name), secret));
+      entries.put(NAMESPACE, name, seal(SealedEntries.SECRET, name, secret));
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }
@@ -63,12 +82,8 @@ public final class SecretStore implements SecretReader {
 
   /** Creates a secret, unless there is one with this name. */
   public void create(String name, byte[] secret) throws SecretsUnavailableException {
-    Optional<String> problem = agreement.problem();
-    if (problem.isPresent()) {
-      throw new SecretsUnavailableException(problem.get());
-    }
     try {
-      SealedSecret sealed = key.seal(SealedEntries.SECRET.bound(name), secret);
+      SealedSecret sealed = seal(SealedEntries.SECRET, name, secret);
       // Not written if another node has created the secret at the same time.
       var _ = entries.write(List.of(NAMESPACE.put(name, sealed, 0)));
     } catch (QueueException e) {

@@ -11,7 +11,7 @@ const RANGES = [[1, "1 hour"], [6, "6 hours"], [24, "1 day"], [168, "7 days"]];
 export function Webhooks() {
   const call = useCall(paths.webhooks(), true);
   return html`
-    <p>The <a href=${link(["settings", "document"])}>cluster document</a> defines the endpoints.</p>
+    <p>The <a href=${link(["settings", "document"])}>cluster document</a> defines the endpoints, except for those that accounts have created.</p>
     <${Result} call=${call}>${(data) => html`<${WebhookTable} webhooks=${data.webhooks} onChange=${call.reload} />`}<//>
   `;
 }
@@ -33,15 +33,17 @@ function WebhookTable({ webhooks, onChange }) {
     <${Problem} error=${error} />
     ${answer && html`<${TestResult} answer=${answer} />`}
     <${Table} label="Webhooks" ...${hover}>
-      <thead><tr><th>Name</th><th>URL</th><th>State</th><th>Delay</th><th>Last error</th><th>Next attempt</th><${ActionsHeader} /></tr></thead>
+      <thead><tr><th>Name</th><th>Account</th><th>URL</th><th>State</th><th>Delay</th><th>Set aside</th><th>Last error</th><th>Next attempt</th><${ActionsHeader} /></tr></thead>
       <tbody>
         ${rows.map(
           (webhook) => html`
             <tr key=${webhook.name}>
               <th>${webhook.name}</th>
+              <td><${Text} value=${webhook.account} /></td>
               <td><${Text} value=${webhook.url} /></td>
               <td><${State} value=${webhook.state} /></td>
               <td>${webhook.lagMillis > 0 ? duration(webhook.lagMillis) : "none"}</td>
+              <td>${webhook.refused}</td>
               <td class="reason"><${Text} class="reply" value=${webhook.error} /></td>
               <td><${Time} at=${webhook.nextMillis} /></td>
               <td class="actions">

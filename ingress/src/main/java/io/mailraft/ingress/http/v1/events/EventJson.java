@@ -5,24 +5,33 @@ import io.mailraft.api.EventNames;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Attempt;
 import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.KeptField;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.ZoneSkip;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.config.value.AccountIds;
+import io.mailraft.policy.suppression.AutomaticSuppression;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** Writer of events as JSON objects. */
 public final class EventJson {
+  private static final Set<EventKind> BOUNCES =
+      Set.of(EventKind.EVENT_BOUNCED, EventKind.EVENT_EXPIRED, EventKind.EVENT_BOUNCE_REPORTED);
+
   private final Supplier<ClusterState> cluster;
 
   /**
@@ -42,6 +51,17 @@ public final class EventJson {
    * @param id id of the event; empty: none
    */
   public void write(JsonGenerator json, MessageEvent event, String id) throws IOException {
+    write(json, event, id, List.of());
+  }
+
+  /**
+   * Writes an event with header fields of its message.
+   *
+   * @param id id of the event; empty: none
+   * @param headerFields names in lower case; other stored fields belong to other endpoints
+   */
+  public void write(JsonGenerator json, MessageEvent event, String id, List<String> headerFields)
+      throws IOException {
     StoredEvent what = event.what();
     Envelope envelope = event.message().envelope();
     json.writeStartObject();
@@ -56,6 +76,20 @@ public final class EventJson {
     json.writeStringField("message", event.message().id().toString());
     json.writeStringField("from", envelope.getSender());
     text(json, "subject", envelope.getSubject());
+    text(json, "account", MessageOwner.of(envelope).map(AccountIds::name).orElse(""));
+    json.writeStringField(
+        "priority",
+        Flows.priority(what.getSeq() == 0 ? envelope.getPriority() : what.getPriority()).text());
+    text(json, "recipient", event.recipient());
+    if (what.getSeq() == 0) {
+      json.writeNumberField("recipients", event.message().recipients());
+    }
+    if (what.getKind() != EventKind.EVENT_ACCEPTED) {
+      text(json, "messageId", envelope.getMessageId());
+    }
+    if (BOUNCES.contains(what.getKind())) {
+      json.writeBooleanField("permanent", isPermanent(event));
+    }
     if (what.getKind() == EventKind.EVENT_NOTIFIED) {
       json.writeStringField("notification", MessageId.of(what.getNotification()).toString());
       json.writeStringField("about", about(what.getNotificationKind()));
@@ -63,7 +97,7 @@ public final class EventJson {
       writeSubmission(json, envelope);
     } else {
       json.writeNumberField("seq", what.getSeq());
-      json.writeStringField("recipient", event.recipient());
+
       json.writeStringField("zone", what.getZone());
       writeDetails(json, what);
       text(
@@ -72,7 +106,25 @@ public final class EventJson {
           what.getKind() == EventKind.EVENT_UNSUBSCRIBED ? envelope.getUnsubscribeList() : "");
     }
     writeClientData(json, envelope);
+    if (!headerFields.isEmpty()) {
+      json.writeObjectFieldStart("headers");
+      for (KeptField field : envelope.getKeptFieldsList()) {
+        if (headerFields.contains(field.getName())) {
+          json.writeStringField(field.getName(), field.getValue());
+        }
+      }
+      json.writeEndObject();
+    }
     json.writeEndObject();
+  }
+
+  /**
+   * Returns whether an event is a bounce after which no more mail should be sent to the address.
+   */
+  public static boolean isPermanent(MessageEvent event) {
+    return event.what().getAddressUnknown()
+        && AutomaticSuppression.isBadAddress(
+            event.message().envelope().getSender(), event.recipient());
   }
 
   private static void writeClusterEvent(JsonGenerator json, AddClusterEvent event)

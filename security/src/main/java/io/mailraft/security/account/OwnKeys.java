@@ -1,0 +1,202 @@
+package io.mailraft.security.account;
+
+import com.google.common.collect.Sets;
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.api.admin.KeyInfo;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.credentials.StoredAccount;
+import io.mailraft.config.flow.Priority;
+import io.mailraft.config.node.AccessRight;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.security.account.AccountException.Reason;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * API keys of an account, as the account itself manages them. No call gives the caller more rights,
+ * a later expiry or a higher priority than its login has. Thread-safe.
+ */
+public final class OwnKeys {
+  private final AccountStore store;
+
+  public OwnKeys(AccountStore store) {
+    this.store = store;
+  }
+
+  /**
+   * Requested values of a key. A missing value stays unchanged, or is derived from the login for a
+   * new key.
+   */
+  public record Values(
+      Optional<String> name,
+      Optional<List<Role>> roles,
+      Optional<Long> untilMillis,
+      Optional<Priority> priority) {}
+
+  /** Returns the keys of the caller's account. */
+  public List<KeyInfo> list(Account caller) throws AccountException {
+    return new Login(caller, store.get(caller.name())).account.getKeysList();
+  }
+
+  /**
+   * Creates a key. By default, it can only send, and has the expiry and priority of the caller's
+   * key.
+   *
+   * @param keysMax number of keys that the account can have afterwards
+   */
+  public AddKeyResponse add(Account caller, Values values, int keysMax)
+      throws AccountException, QueueException {
+    KeyInfo own = new Login(caller, store.get(caller.name())).key;
+    AddKeyRequest request =
+        AddKeyRequest.newBuilder()
+            .setAccount(caller.name())
+            .setName(values.name().orElse(""))
+            .addAllRoles(values.roles().orElse(List.of(Role.SEND)))
+            .setUntilMillis(values.untilMillis().orElse(own.getUntilMillis()))
+            .setPriority(values.priority().map(Priority::text).orElse(own.getPriority()))
+            .build();
+    return store.addKey(
+        request,
+        (current, key) -> {
+          Login login = new Login(caller, current.orElseThrow(OwnKeys::ended).getInfo());
+          login.checkCovers(key, "the new key would have");
+          if (login.account.getKeysCount() >= keysMax) {
+            throw new AccountException(
+                Reason.LIMIT,
+                "the operator allows an account " + keysMax + " keys; remove an unused one");
+          }
+        });
+  }
+
+  /** Changes a key, and returns it. Its secret stays. */
+  public KeyInfo change(Account caller, String id, Values values)
+      throws AccountException, QueueException {
+    KeyInfo given =
+        store
+            .checked(
+                AddKeyRequest.newBuilder()
+                    .setName(values.name().orElse(""))
+                    .addAllRoles(values.roles().orElse(List.of()))
+                    .setUntilMillis(values.untilMillis().orElse(0L))
+                    .build())
+            .build();
+    store.edit(
+        caller.name(),
+        current -> {
+          StoredAccount.Builder next = current.orElseThrow(OwnKeys::ended).toBuilder();
+          Login login = new Login(caller, next.getInfo());
+          int index = login.changeable(id);
+          KeyInfo.Builder key = next.getInfoBuilder().getKeysBuilder(index);
+          values.name().ifPresent(key::setName);
+          values.roles().ifPresent(_ -> key.clearRoles().addAllRoles(given.getRolesList()));
+          values.untilMillis().ifPresent(key::setUntilMillis);
+          values.priority().map(Priority::text).ifPresent(key::setPriority);
+          login.checkCovers(key.build(), "the changed key would have");
+          return next.build();
+        });
+    return list(caller).stream()
+        .filter(key -> key.getId().equals(id))
+        .findFirst()
+        .orElseThrow(OwnKeys::unknown);
+  }
+
+  /** Removes a key, which can be that of the caller. */
+  public void remove(Account caller, String id) throws AccountException, QueueException {
+    store.edit(
+        caller.name(),
+        current -> {
+          StoredAccount.Builder next = current.orElseThrow(OwnKeys::ended).toBuilder();
+          int index = new Login(caller, next.getInfo()).changeable(id);
+          next.getInfoBuilder().removeKeys(index);
+          return next.removeKeyHashes(id).build();
+        });
+  }
+
+  /**
+   * Returns the id of the key with which an account has logged in; empty after another kind of
+   * login.
+   */
+  public static Optional<String> keyId(Account caller) {
+    return ClusterAccount.keyId(caller.credential());
+  }
+
+  private static AccountException ended() {
+    return new AccountException(Reason.FORBIDDEN, "the account or key of this request was removed");
+  }
+
+  private static AccountException unknown() {
+    return new AccountException(
+        Reason.UNKNOWN, "the account has no key with this id; GET /v1/keys lists its keys");
+  }
+
+  /** Login of the caller in the stored state of its account. */
+  private static final class Login {
+    private final AccountInfo account;
+
+    /** Key of the login; one without own values after a login with the password. */
+    private final KeyInfo key;
+
+    private final Set<AccessRight> rights;
+
+    Login(Account caller, AccountInfo account) throws AccountException {
+      if (!account.getId().equals(caller.id())) {
+        throw ended();
+      }
+      Optional<String> id = keyId(caller);
+      this.account = account;
+      this.key =
+          id.isEmpty()
+              ? KeyInfo.getDefaultInstance()
+              : account.getKeysList().stream()
+                  .filter(one -> one.getId().equals(id.get()))
+                  .findFirst()
+                  .orElseThrow(OwnKeys::ended);
+      this.rights =
+          Sets.intersection(
+              ClusterAccount.ofKey(ClusterAccount.rights(account.getRolesList()), key),
+              caller.rights());
+    }
+
+    /** Returns the index of a key that this login may change or remove. */
+    int changeable(String id) throws AccountException {
+      for (int index = 0; index < account.getKeysCount(); index++) {
+        if (account.getKeys(index).getId().equals(id)) {
+          if (!key.getId().isEmpty()) {
+            checkCovers(account.getKeys(index), "key " + id + " has");
+          }
+          return index;
+        }
+      }
+      throw unknown();
+    }
+
+    void checkCovers(KeyInfo other, String subject) throws AccountException {
+      List<Role> roles = other.getRolesCount() == 0 ? account.getRolesList() : other.getRolesList();
+      if (!rights.containsAll(ClusterAccount.rights(roles))) {
+        throw new AccountException(
+            Reason.FORBIDDEN, subject + " a role that the login of this request lacks");
+      }
+      if (key.getUntilMillis() != 0
+          && (other.getUntilMillis() == 0 || other.getUntilMillis() > key.getUntilMillis())) {
+        throw new AccountException(
+            Reason.FORBIDDEN,
+            subject
+                + " a later expiry than the key of this request, "
+                + Instant.ofEpochMilli(key.getUntilMillis()));
+      }
+      if (priority(other).compareTo(priority(key)) < 0) {
+        throw new AccountException(
+            Reason.FORBIDDEN,
+            subject + " a higher priority than the login of this request, " + priority(key).text());
+      }
+    }
+
+    private Priority priority(KeyInfo of) {
+      return SendingPolicy.of(account).withPriority(of.getPriority()).priority();
+    }
+  }
+}
