@@ -22,8 +22,8 @@ import java.util.TreeSet;
  * elements of a tenant keep their order. An element that has mail of several tenants can wait in
  * the line of each.
  *
- * <p>Operations take logarithmic time in the number of waiting tenants. An empty queue keeps
- * nothing about tenants.
+ * <p>Operations take logarithmic time in the number of waiting tenants. An empty queue keeps at
+ * most one tenant of each priority.
  *
  * @param <T> what waits: a lane, a message or a site
  */
@@ -40,6 +40,9 @@ public final class FairQueue<T> {
    */
   private static final long SEND_TIME = 720_720;
 
+  /** Early turns that can follow each other, see {@link #addEarly}. */
+  private static final int EARLY_TURNS_MAX = 4;
+
   private final EnumMap<Priority, Level<T>> levels = new EnumMap<>(Priority.class);
   private final Map<T, List<Line<T>>> linesOf = new HashMap<>(2);
   private Optional<T> preferred = Optional.empty();
@@ -53,6 +56,12 @@ public final class FairQueue<T> {
 
     /** Sends of other priorities for which this one has not got its part yet. */
     private long passedOver;
+
+    /** Early turns that no regular turn has made up for yet. */
+    private int earlyTurns;
+
+    /** Line that has become empty when it had the turn, for {@link #addFirst}. */
+    private Optional<Line<T>> interrupted = Optional.empty();
   }
 
   /** Elements of one tenant with one priority. */
@@ -64,6 +73,9 @@ public final class FairQueue<T> {
     private long time;
     private long order;
 
+    /** Whether the next turn is an early one. */
+    private boolean early;
+
     Line(Level<T> level, String tenant) {
       this.level = level;
       this.tenant = tenant;
@@ -73,6 +85,13 @@ public final class FairQueue<T> {
     public int compareTo(Line<T> other) {
       return time != other.time ? Long.signum(time - other.time) : Long.compare(order, other.order);
     }
+  }
+
+  /** First turn of a tenant that begins to wait. */
+  private enum Start {
+    REGULAR,
+    EARLY,
+    KEEPS_TURN
   }
 
   public boolean isEmpty() {
@@ -109,13 +128,25 @@ public final class FairQueue<T> {
    * @return whether the queue did not have the element in any line
    */
   public boolean add(T element, Flow flow, int weight) {
-    Line<T> line = line(flow, weight, false);
+    Line<T> line = line(flow, weight, Start.REGULAR);
     return line.elements.add(element) && note(element, line);
+  }
+
+  /**
+   * Like {@link #add}, for elements that have already waited for their turn in another queue. A
+   * tenant that begins to wait goes before the others of its priority. Apart from a few in a row,
+   * there is at most one such early turn for each regular one.
+   */
+  public void addEarly(T element, Flow flow, int weight) {
+    Line<T> line = line(flow, weight, Start.EARLY);
+    if (line.elements.add(element)) {
+      var _ = note(element, line);
+    }
   }
 
   /** Puts an element back that could not use its turn. The tenant keeps the turn. */
   public void addFirst(T element, Flow flow, int weight) {
-    Line<T> line = line(flow, weight, true);
+    Line<T> line = line(flow, weight, Start.KEEPS_TURN);
     if (!line.elements.contains(element)) {
       var _ = note(element, line);
     }
@@ -128,19 +159,41 @@ public final class FairQueue<T> {
     return lines.size() == 1;
   }
 
-  private Line<T> line(Flow flow, int weight, boolean hasTurn) {
+  private Line<T> line(Flow flow, int weight, Start start) {
     Level<T> level = levels.computeIfAbsent(flow.priority(), _ -> new Level<>());
     String tenant = flow.sender().tenant();
     Line<T> line = level.tenants.get(tenant);
     if (line == null) {
-      line = new Line<>(level, tenant);
-      line.time = hasTurn ? level.time : level.time + SEND_TIME / weight;
-      lastOrder++;
-      line.order = hasTurn ? -lastOrder : lastOrder;
+      line =
+          level
+              .interrupted
+              .filter(last -> start == Start.KEEPS_TURN && last.tenant.equals(tenant))
+              .orElseGet(() -> newLine(level, tenant, weight, start));
       level.tenants.put(tenant, line);
       level.turns.add(line);
     }
     line.weight = weight;
+    return line;
+  }
+
+  private Line<T> newLine(Level<T> level, String tenant, int weight, Start start) {
+    Line<T> line = new Line<>(level, tenant);
+    if (level.turns.isEmpty()) {
+      level.earlyTurns = 0;
+    }
+    line.time = level.time;
+    if (start == Start.KEEPS_TURN) {
+      line.order = -(++lastOrder);
+    } else if (start == Start.EARLY
+        && !level.turns.isEmpty()
+        && level.earlyTurns < EARLY_TURNS_MAX) {
+      level.earlyTurns++;
+      line.early = true;
+      line.order = Long.MIN_VALUE + ++lastOrder;
+    } else {
+      line.time += SEND_TIME / weight;
+      line.order = ++lastOrder;
+    }
     return line;
   }
 
@@ -163,6 +216,8 @@ public final class FairQueue<T> {
     for (Line<T> line : lines) {
       line.elements.remove(element);
       if (line.elements.isEmpty()) {
+        // A new line would start at the time of the level, which then never advances.
+        line.level.interrupted = Optional.of(line).filter(line.level.turns.first()::equals);
         line.level.turns.remove(line);
         line.level.tenants.remove(line.tenant);
       }
@@ -189,6 +244,7 @@ public final class FairQueue<T> {
             : firstLevel().turns.first();
     count(line.level, Optional.of(line), 1);
     remove(first);
+    line.level.interrupted = Optional.empty();
     return first;
   }
 
@@ -273,6 +329,8 @@ public final class FairQueue<T> {
           level.time += Math.max(0, line.time - level.time);
           line.time = level.time + sends * (SEND_TIME / line.weight);
           line.order = ++lastOrder;
+          level.earlyTurns = line.early ? level.earlyTurns : Math.max(0, level.earlyTurns - 1);
+          line.early = false;
           level.turns.add(line);
         });
     boolean higherWaits = false;

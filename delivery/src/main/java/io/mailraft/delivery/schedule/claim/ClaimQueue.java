@@ -44,7 +44,10 @@ public final class ClaimQueue {
         .computeIfAbsent(activeClaim.claim().messageId(), id -> new ArrayDeque<>(2))
         .add(activeClaim);
     Claim claim = activeClaim.claim();
-    turns.add(claim.messageId(), claim.flow(), claim.weight());
+    // The leader has chosen this claim by turns already. A node gets only a part of a throttle's
+    // sends,
+    // so a second wait for the turn of a backlog can take seconds.
+    turns.addEarly(claim.messageId(), claim.flow(), claim.weight());
     count(activeClaim, 1);
   }
 
