@@ -8,6 +8,7 @@ import resource
 import shutil
 import signal
 import socket
+import socketserver
 import subprocess
 import sys
 import threading
@@ -192,6 +193,56 @@ class Sink:
         self.counts.unlink()
 
 
+class Arrivals(socketserver.ThreadingTCPServer):
+    """SMTP sink that records the time of the first arrival for each recipient."""
+    allow_reuse_address = True
+    daemon_threads = True
+    request_queue_size = 1000
+
+    class Session(socketserver.StreamRequestHandler):
+        def handle(self):
+            try:
+                self.converse()
+            except ConnectionError:
+                pass  # A killed node resets its connections.
+
+        def converse(self):
+            recipients, content = [], False
+            self.wfile.write(b'220 live.example\r\n')
+            for line in iter(self.rfile.readline, b''):
+                verb, reply = line[:4].upper(), '250 2.0.0 Ok'
+                if content:
+                    if line != b'.\r\n':
+                        continue
+                    arrived, content = time.monotonic(), False
+                    for recipient in recipients:
+                        self.server.at.setdefault(recipient, arrived)
+                elif verb == b'MAIL':
+                    recipients = []
+                elif verb == b'RCPT':
+                    recipient = re.search(rb'<(.*?)>', line).group(1).decode()
+                    reply = self.server.refusal(recipient) or reply
+                    if reply.startswith('250'):
+                        recipients.append(recipient)
+                elif verb == b'DATA':
+                    content = bool(recipients)
+                    reply = '354 Go' if content else '554 5.5.1 No valid recipients'
+                elif verb == b'QUIT':
+                    self.wfile.write(b'221 2.0.0 Bye\r\n')
+                    return
+                self.wfile.write(f'{reply}\r\n'.encode())
+
+    def __init__(self, refusal=lambda recipient: None):
+        """refusal: returns the reply to RCPT, or None to accept the recipient."""
+        super().__init__(('127.0.0.1', 0), Arrivals.Session)
+        self.at, self.refusal = {}, refusal
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    @property
+    def port(self):
+        return self.server_address[1]
+
+
 def source(port, sessions, size, messages):
     """Starts smtp-source, which uses each session for many messages."""
     return subprocess.Popen(
@@ -280,9 +331,11 @@ class Nodes:
     The items of processes are the node processes themselves, because the script ends in exec. ports, http and admin are the
     ports of SMTP, HTTP and the admin API."""
 
-    def __init__(self, count, directory, sink_port, java_options='', shards=1, settings='', zones='', connections=50, build=ROOT, dkim_key=None, tls=False):
+    def __init__(self, count, directory, sink_port, java_options='', shards=1, settings='', zones='', connections=50, build=ROOT, dkim_key=None, tls=False,
+                 smtp=''):
         """settings: additional sections of every mailraft.yaml; zones: additional zones, as YAML; connections: connection limit
-        of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs."""
+        of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs;
+        smtp: additional settings of the SMTP listener."""
         self.directory = Path(directory)
         self.program = Path(build) / 'mailraft'
         self.java_options = java_options
@@ -301,7 +354,7 @@ class Nodes:
                 (home / 'mailraft.yaml').write_text(f'''\
 node: {{ id: n{n + 1}, dataDir: "{home / 'data'}", addresses: [127.0.0.1] }}
 cluster: {{ name: bench, shards: {shards}, peers: {{ {peers} }}, {self.tls} }}
-smtp: {{ listen: "127.0.0.1:{self.ports[n]}", hostname: n{n + 1}.example }}
+smtp: {{ listen: "127.0.0.1:{self.ports[n]}", hostname: n{n + 1}.example, {smtp} }}
 http: {{ listen: "127.0.0.1:{self.http[n]}" }}
 admin: {{ listen: "127.0.0.1:{self.admin[n]}" }}
 zones:

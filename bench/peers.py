@@ -17,8 +17,9 @@ NPM_BEFORE = '2026-01-01'
 class Postfix:
     """Postfix with its own configuration directory. It sends all mail to the sink."""
 
-    def __init__(self, directory, sink_port, more='', dkim_key=None):
-        """more: additional lines of main.cf; dkim_key: private key with which opendkim signs all mail."""
+    def __init__(self, directory, sink_port, more='', dkim_key=None, transports=()):
+        """more: additional lines of main.cf; dkim_key: private key with which opendkim signs all mail; transports: names
+        of additional SMTP clients in master.cf."""
         self.directory = Path(directory)
         self.ports = [measuring.free_port()]
         self.etc = self.directory / 'etc'
@@ -27,7 +28,7 @@ class Postfix:
         try:
             if dkim_key:
                 more += self._begin_opendkim(dkim_key)
-            self._begin(sink_port, more)
+            self._begin(sink_port, more, transports)
         except BaseException:
             self.stop()
             raise
@@ -53,7 +54,7 @@ Syslog no
         measuring.wait_until(lambda: self.opendkim.poll() is None and measuring.listens(port), 30, 'opendkim is ready')
         return f'smtpd_milters=inet:127.0.0.1:{port}\nmilter_default_action=tempfail\n'
 
-    def _begin(self, sink_port, more):
+    def _begin(self, sink_port, more, transports):
         self.etc.mkdir(parents=True)
         queue = self.directory / 'queue'
         queue.mkdir()
@@ -103,6 +104,8 @@ queue_minfree=0
         self._tool('postconf', '-MX', 'smtp/inet')
         service = f'127.0.0.1:{self.ports[0]}/inet'
         self._tool('postconf', '-M', f'{service}=127.0.0.1:{self.ports[0]} inet n - n - - smtpd')
+        for name in transports:
+            self._tool('postconf', '-M', f'{name}/unix={name} unix - - n - - smtp')
         self._tool('postfix', 'start', in_group=True)
         measuring.wait_until(lambda: measuring.answers(self.ports[0]), 30, 'Postfix is ready')
 

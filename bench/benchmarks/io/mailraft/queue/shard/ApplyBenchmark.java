@@ -45,7 +45,7 @@ public class ApplyBenchmark {
   /** Opens the database. */
   @Setup(Level.Iteration)
   public void open() throws IOException {
-    shard = new ShardOnDisk(size, 1);
+    shard = new ShardOnDisk(size, 1, 1);
     shard.setDemand(batch);
   }
 

@@ -16,7 +16,8 @@ import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * Plans and applies one claim, applies its outcome, and stores a new message, for different queue
- * depths and numbers of domains. The time must not depend on the depth.
+ * depths and numbers of domains and accounts. The time must depend neither on the depth nor on the
+ * number of accounts.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -31,12 +32,15 @@ public class ClaimBenchmark {
   @Param({"10", "50000"})
   private int domains;
 
+  @Param({"1", "10000"})
+  private int accounts;
+
   private ShardOnDisk shard;
 
   /** Fills the queue. */
   @Setup
   public void fill() throws IOException {
-    shard = new ShardOnDisk(BODY_BYTES, domains);
+    shard = new ShardOnDisk(BODY_BYTES, domains, accounts);
     for (int filled = 0; filled < depth; filled += FILL_BATCH) {
       shard.apply(shard.messages(Math.min(FILL_BATCH, depth - filled)));
     }

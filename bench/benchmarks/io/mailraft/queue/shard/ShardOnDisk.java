@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
@@ -43,6 +44,7 @@ final class ShardOnDisk implements AutoCloseable {
   private final ClaimScheduler scheduler;
   private final ByteString body;
   private final int domains;
+  private final int accounts;
   private long index;
   private long nextMessage = 1;
 
@@ -51,14 +53,16 @@ final class ShardOnDisk implements AutoCloseable {
    *
    * @param bodyBytes size of each message
    * @param domains number of recipient domains, which the messages use in turn
+   * @param accounts number of accounts, which submit the messages in turn
    */
-  ShardOnDisk(int bodyBytes, int domains) throws IOException {
+  ShardOnDisk(int bodyBytes, int domains, int accounts) throws IOException {
     directory = Files.createTempDirectory("mailraft-benchmark-");
     store = RocksStore.open(directory.resolve("db"), ShardKeys.ALL, memory);
     stateMachine.load(store);
     scheduler = new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> {});
     body = ByteString.copyFrom(new byte[bodyBytes]);
     this.domains = domains;
+    this.accounts = accounts;
     apply(
         Entry.newBuilder()
             .addRecords(
@@ -98,6 +102,7 @@ final class ShardOnDisk implements AutoCloseable {
               .setStoreMessage(
                   StoreMessage.newBuilder()
                       .setId(new MessageId(number, 0).toByteString())
+                      .setEnvelope(Envelope.newBuilder().setUser("account" + number % accounts))
                       .setBody(body)
                       .addRecipients(
                           Recipient.newBuilder()
