@@ -351,6 +351,7 @@ final class TortureRun {
                   .get()
                   .application()
                   .finish(failed ? timeouts.settled() : timeouts.ended()));
+      log("fairness: " + applicationRun.get().application().checkFairness());
     }
     int shards = applicationRun.map(run -> run.maintenance().shards()).orElse(options.shards());
     findings.addAll(

@@ -3,6 +3,7 @@ package io.mailraft.torture.application;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ChangeMessageResponse;
 import io.mailraft.api.admin.ChangedDelivery;
 import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.QueueAdminGrpc;
@@ -12,6 +13,7 @@ import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.TestMessage;
 import io.mailraft.torture.check.Check;
+import io.mailraft.torture.check.FairnessCheck;
 import io.mailraft.torture.check.MailKind;
 import io.mailraft.torture.check.MailRecord;
 import io.mailraft.torture.check.OutcomeLedger;
@@ -30,6 +32,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -57,6 +60,8 @@ public final class Application implements AutoCloseable {
   private static final int THROTTLED_BATCH = 16;
 
   private static final int TURNS_PER_BATCH = 40;
+  private static final Duration CAMPAIGN_PAUSE = Duration.ofSeconds(5);
+  private static final Duration CAMPAIGN_POLL = Duration.ofMillis(100);
   private static final List<MailKind> KINDS =
       List.of(
           MailKind.ORDINARY,
@@ -78,6 +83,7 @@ public final class Application implements AutoCloseable {
   private final ClusterClient client;
   private final OutcomeLedger ledger;
   private final Violations violations;
+  private final FairnessCheck fairness;
   private final String defaultZone;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Semaphore inProgress = new Semaphore(MESSAGES_IN_PROGRESS_MAX);
@@ -101,6 +107,7 @@ public final class Application implements AutoCloseable {
     this.client = client;
     this.ledger = ledger;
     this.violations = violations;
+    this.fairness = new FairnessCheck(violations);
     this.defaultZone = defaultZone;
   }
 
@@ -122,6 +129,7 @@ public final class Application implements AutoCloseable {
       throw new TimeoutException(e.getMessage() + "; last error: " + client.lastError());
     }
     execute(this::submitInTurn);
+    execute(this::sendCampaigns);
   }
 
   /** Makes one attempt to apply a revision of the cluster document. */
@@ -163,6 +171,77 @@ public final class Application implements AutoCloseable {
       }
       sleep(INTERVAL);
     }
+  }
+
+  private void sendCampaigns() throws InterruptedException {
+    for (int number = 0; ; number++) {
+      sleep(CAMPAIGN_PAUSE);
+      inProgress.acquire();
+      try {
+        if (!paused) {
+          send(new Campaign(number));
+        }
+      } finally {
+        inProgress.release();
+      }
+    }
+  }
+
+  /**
+   * Submits a campaign and its single messages. Cancels the rest of the campaign, so that no run
+   * waits for it.
+   */
+  private void send(Campaign campaign) throws InterruptedException {
+    servers.receivers().follow(campaign);
+    String id = submit(campaign.key(), campaign.json());
+    waitUntil(() -> paused || campaign.isRunning());
+    if (!paused) {
+      for (FairnessCheck.Kind kind : FairnessCheck.Kind.values()) {
+        var _ = submit(campaign.key(kind), campaign.json(kind));
+        campaign.onAccepted(kind);
+      }
+      waitUntil(() -> paused || campaign.isDecided());
+      campaign.report(fairness);
+    }
+    while (!cancelAll(id)) {
+      sleep(RETRY_PAUSE);
+    }
+    waitUntil(campaign::haveArrived);
+  }
+
+  /** Repeats a request until a node accepts it, and returns the id of the message. */
+  private String submit(String key, String json) throws InterruptedException {
+    Optional<String> id = client.submit(client.nextNode(), Optional.of(key), json);
+    while (id.isEmpty()) {
+      sleep(RETRY_PAUSE);
+      id = client.submit(client.nextNode(), Optional.of(key), json);
+    }
+    return id.get();
+  }
+
+  /** Makes one attempt to cancel a message. Returns whether all its deliveries have ended. */
+  private boolean cancelAll(String id) {
+    return changeAll(id, "cancel")
+        .filter(
+            deliveries ->
+                deliveries.stream()
+                    .allMatch(
+                        delivery ->
+                            delivery.getState().equals("cancelled")
+                                || delivery.getResult().equals("ended")))
+        .isPresent();
+  }
+
+  /** Waits without a timeout, because a fault can last for any time. {@link #finish} has one. */
+  private static void waitUntil(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      sleep(CAMPAIGN_POLL);
+    }
+  }
+
+  /** See {@link FairnessCheck#checkEnd}. */
+  public String checkFairness() {
+    return fairness.checkEnd();
   }
 
   private void startThrottled(int messages) throws InterruptedException {
@@ -241,6 +320,10 @@ public final class Application implements AutoCloseable {
   }
 
   private Optional<ChangedDelivery> change(String id, String operation) {
+    return changeAll(id, operation).map(List::getFirst);
+  }
+
+  private Optional<List<ChangedDelivery>> changeAll(String id, String operation) {
     ChangeMessageRequest request =
         ChangeMessageRequest.newBuilder()
             .setId(id)
@@ -251,7 +334,7 @@ public final class Application implements AutoCloseable {
             .build();
     return client
         .call(QueueAdminGrpc.getChangeMessageMethod(), request)
-        .map(response -> response.getDeliveries(0));
+        .map(ChangeMessageResponse::getDeliveriesList);
   }
 
   /** Begins or ends the time in which the operator does not help probes that were deferred. */

@@ -149,6 +149,7 @@ public final class ApplicationServers implements AutoCloseable {
                 Receivers.domain(MailKind.THROTTLED),
                 Receivers.THROTTLE_PER_SECOND,
                 Receivers.THROTTLE_BURST),
+        "  %s: { rate: %d/second }".formatted(Campaign.DOMAIN, Campaign.PER_SECOND),
         "webhooks:",
         "  endpoints:",
         "    application: { url: '%s', secret: %s, tags: [%s], allowedNetworks: [%s] }"

@@ -64,6 +64,7 @@ final class Receivers implements AutoCloseable {
   private final FakeDnsServer dns;
   private final int hosts;
   private int port;
+  private volatile Optional<Campaign> campaign = Optional.empty();
 
   /**
    * @param addresses an address for each MX host
@@ -106,6 +107,7 @@ final class Receivers implements AutoCloseable {
     for (MailKind kind : MailKind.values()) {
       addDomain(domain(kind));
     }
+    addDomain(Campaign.DOMAIN);
   }
 
   private static String host(int number) {
@@ -130,6 +132,11 @@ final class Receivers implements AutoCloseable {
       addDomain(domain);
     }
     return message.id() + "@" + domain;
+  }
+
+  /** Sets the campaign that learns of the deliveries to its domain. */
+  void follow(Campaign next) {
+    campaign = Optional.of(next);
   }
 
   ThrottleCheck throttle() {
@@ -201,6 +208,10 @@ final class Receivers implements AutoCloseable {
 
   private void onMessage(SmtpSink.Received received) {
     String recipient = received.recipients().getFirst();
+    if (recipient.endsWith("@" + Campaign.DOMAIN)) {
+      campaign.ifPresent(current -> received.recipients().forEach(current::onArrived));
+      return;
+    }
     Optional<MailRecord> found = records.byAddress(recipient);
     if (found.isEmpty()) {
       violations.add(Check.UNEXPECTED, "nobody has submitted a message to " + recipient);

@@ -67,6 +67,8 @@ public enum Check {
   THROTTLED,
   /** I14: a throttle keeps 80 % of its rate if the nodes are far apart. */
   RATE,
+  /** I15: mail of another sender, or with a higher priority, does not wait for a campaign. */
+  FAIR,
 
   /** The addresses of a pool carry all mail of its zone and no other mail, each with its name. */
   SOURCES,

@@ -155,6 +155,12 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
       case DOUBLE_RATE -> withoutFault(Check.THROTTLED);
       case HALF_RATE ->
           onCluster(FaultKind.FAR_APART, FaultKind.FAR_APART.sicknessMillis(), Check.RATE);
+      // With the bug, a campaign lasts about 15 s, and the check needs three of them.
+      case IGNORE_SENDER ->
+          new BugScenario(
+              repeated(2, new FaultPlan.Round(APPLICATION_MILLIS, List.of())),
+              Check.FAIR,
+              LoadKind.ALL);
       case IGNORE_SHARDS -> onCluster(FaultKind.ADD_SHARD, BUSY_MILLIS, Check.MAINTENANCE);
       case SHARE_POOL -> withoutFault(Check.SOURCES);
       case SKIP_EVENTS -> withoutFault(Check.WEBHOOKS);

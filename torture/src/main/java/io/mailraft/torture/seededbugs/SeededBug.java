@@ -110,6 +110,8 @@ public enum SeededBug {
           ReturnInstruction.class::isInstance,
           code -> code.loadConstant(2.0).dmul())),
 
+  /** The queue treats all mail as that of one sender. */
+  IGNORE_SENDER("io.mailraft.queue.model.Flows", Edit.atStart("sender", Code::returnNoSender)),
   /** A running node does not open a shard that is added. */
   IGNORE_SHARDS(
       "io.mailraft.queue.replica.NodeReplicas",
@@ -287,6 +289,11 @@ public enum SeededBug {
     static void returnEmpty(CodeBuilder code) {
       ClassDesc optional = ClassDesc.of("java.util.Optional");
       code.invokestatic(optional, "empty", MethodTypeDesc.of(optional)).areturn();
+    }
+
+    static void returnNoSender(CodeBuilder code) {
+      ClassDesc sender = ClassDesc.of("io.mailraft.config.flow.Sender");
+      code.getstatic(sender, "NONE", sender).areturn();
     }
 
     static void returnEmptySet(CodeBuilder code) {
