@@ -22,6 +22,8 @@ public final class FakeGroup implements RaftGroupHandle {
 
   private final LongFunction<CompletableFuture<AppliedPosition>> applied;
   private final RecordFilter gate;
+  private volatile AppliedPosition position = AppliedPosition.START;
+  private volatile long committedIndex = AppliedPosition.START.index();
 
   public FakeGroup() {
     this((record, level) -> record);
@@ -41,6 +43,12 @@ public final class FakeGroup implements RaftGroupHandle {
   public FakeGroup(LongFunction<CompletableFuture<AppliedPosition>> applied) {
     this.applied = applied;
     this.gate = (record, level) -> record;
+  }
+
+  /** Sets the indexes that the replica has applied and knows to be committed. */
+  public void setProgress(long appliedIndex, long committed) {
+    committedIndex = committed;
+    position = new AppliedPosition(1, appliedIndex, 0);
   }
 
   @Override
@@ -80,12 +88,12 @@ public final class FakeGroup implements RaftGroupHandle {
 
   @Override
   public AppliedPosition applied() {
-    return AppliedPosition.START;
+    return position;
   }
 
   @Override
   public long committedIndex() {
-    return 0;
+    return committedIndex;
   }
 
   @Override

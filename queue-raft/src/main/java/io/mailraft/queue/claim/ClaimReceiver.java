@@ -77,6 +77,13 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
   private boolean updateScheduled;
   private Optional<NodeLease.Lease> lease = Optional.empty();
   private Optional<PeerService.ClaimSubscription> subscription = Optional.empty();
+
+  /**
+   * Index that the replica must apply before the first subscription. Guarded by {@link
+   * #subscriptionLock}.
+   */
+  private long startIndex = Long.MAX_VALUE;
+
   private long generation;
   private boolean closed;
 
@@ -235,7 +242,7 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
         request = request(lease.get());
       }
       Optional<PeerService> leader = client.leaderPeer();
-      if (leader.isEmpty()) {
+      if (leader.isEmpty() || isReplaying()) {
         retry(ownGeneration);
         return;
       }
@@ -258,6 +265,21 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
     } finally {
       subscriptionLock.unlock();
     }
+  }
+
+  /**
+   * Returns whether the replica still applies the log that it had when this node could first
+   * subscribe. Claims would wait for the end of that, although other nodes could deliver them at
+   * once.
+   */
+  private boolean isReplaying() {
+    RaftGroupHandle group = client.group();
+    if (group.isRemote()) {
+      return false;
+    }
+    // The index never grows, so that a busy replica subscribes too.
+    startIndex = Math.min(startIndex, group.committedIndex());
+    return group.applied().index() < startIndex;
   }
 
   private Attach request(NodeLease.Lease lease) {

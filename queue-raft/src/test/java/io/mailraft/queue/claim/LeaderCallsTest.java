@@ -107,6 +107,19 @@ class LeaderCallsTest {
   }
 
   @Test
+  void i15_a_restarted_node_takes_no_claims_before_it_has_applied_its_log() throws Exception {
+    FakePeerService leader = new FakePeerService(record -> DONE, (peer, credit) -> {});
+    FakeGroup group = new FakeGroup();
+    group.setProgress(10, 1000);
+    try (ClaimReceiver receiver = receiver(client(leader, group))) {
+      receiver.onLease(new NodeLease.Lease(1, EPOCH));
+      assertThat(leader.attached).isEmpty();
+      group.setProgress(1000, 1200);
+      QueueCluster.await("the node subscribes", () -> !leader.attached.isEmpty());
+    }
+  }
+
+  @Test
   void a_record_without_an_answer_fails_after_its_timeout() throws Exception {
     LeaderClient client =
         client(new FakePeerService(record -> new CompletableFuture<>(), (peer, credit) -> {}));
