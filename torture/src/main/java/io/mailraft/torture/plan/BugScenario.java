@@ -158,7 +158,7 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
       // With the bug, a campaign lasts about 15 s, and the check needs three of them.
       case IGNORE_SENDER ->
           new BugScenario(
-              repeated(2, new FaultPlan.Round(APPLICATION_MILLIS, List.of())),
+              repeated(3, new FaultPlan.Round(APPLICATION_MILLIS, List.of())),
               Check.FAIR,
               LoadKind.ALL);
       case IGNORE_SHARDS -> onCluster(FaultKind.ADD_SHARD, BUSY_MILLIS, Check.MAINTENANCE);
