@@ -141,7 +141,9 @@ final class HttpListener {
     server
         .service(ALIVE, (context, request) -> liveness(health.stall()))
         .service(READY, (context, request) -> readiness(context, health))
-        .service(SCRAPE, new SharedResponse(metrics::scrape, METRICS).decorate(HttpListener::checkReadsMetrics));
+        .service(
+            SCRAPE,
+            new SharedResponse(metrics::scrape, METRICS).decorate(HttpListener::checkReadsMetrics));
     if (!metricsOnly) {
       new ConsoleFiles().register(server);
     }

@@ -183,7 +183,8 @@ public final class FairQueue<T> {
     }
     line.time = level.time;
     if (start == Start.KEEPS_TURN) {
-      line.order = -(++lastOrder);
+      lastOrder++;
+      line.order = -lastOrder;
     } else if (start == Start.EARLY
         && !level.turns.isEmpty()
         && level.earlyTurns < EARLY_TURNS_MAX) {

@@ -42,7 +42,8 @@ class ContentTest {
           .isEqualTo(
               Envelope.newBuilder()
                   .setSender("sender@example.com")
-                  .setSenderDomain("shop.example").setListener("feeder")
+                  .setSenderDomain("shop.example")
+                  .setListener("feeder")
                   .setOrigin("127.0.0.1")
                   .setOriginHost("[127.0.0.1]")
                   .setHelo("client.example")

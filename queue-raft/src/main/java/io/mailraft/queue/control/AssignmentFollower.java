@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 public final class AssignmentFollower implements AutoCloseable {
   /** Sections of the document that do not limit what is sent. */
   private static final Set<String> HARMLESS_AREAS =
-      Set.of("quotas", "webhooks", "selfService", "replies", "suppression", "reports", "unsubscribe");
+      Set.of(
+          "quotas", "webhooks", "selfService", "replies", "suppression", "reports", "unsubscribe");
 
   private static final Logger LOG = LoggerFactory.getLogger(AssignmentFollower.class);
   private static final long POLL_MILLIS = 20;

@@ -1,19 +1,17 @@
 package io.mailraft.ingress.http.v1;
 
-import io.mailraft.ingress.http.submission.ApiClient;
-import java.net.InetAddress;
-import io.mailraft.ingress.submission.SenderRights;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.ingress.compose.MessageDraftReader;
+import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpAcceptMetrics;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.smtp.SmtpParsers;
+import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.HeapBudget;
@@ -24,6 +22,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +83,13 @@ public final class BatchParsers {
   public static Object options(byte[] json) throws IOException {
     return options(
         json,
-        reader -> new SubmissionOptionsReader(reader, CONTEXT, new ApiClient("", InetAddress.getLoopbackAddress(), true, "", SenderRights.UNLIMITED), () -> Set.of("default")));
+        reader ->
+            new SubmissionOptionsReader(
+                reader,
+                CONTEXT,
+                new ApiClient(
+                    "", InetAddress.getLoopbackAddress(), true, "", SenderRights.UNLIMITED),
+                () -> Set.of("default")));
   }
 
   private static JsonReader reader(byte[] json, SpoolFile file) throws IOException {
