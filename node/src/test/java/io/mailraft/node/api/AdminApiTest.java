@@ -193,7 +193,7 @@ class AdminApiTest {
         call("operator", "POST", path, "{\"operation\": \"resume\", \"reason\": \"x\"}"),
         400,
         "InvalidArgument",
-        "hold, release, retry, move, bounce, cancel");
+        "hold, release, retry, move, prioritize, bounce, cancel");
   }
 
   @Test
