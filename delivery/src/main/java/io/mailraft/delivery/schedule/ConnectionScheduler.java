@@ -109,8 +109,8 @@ final class ConnectionScheduler {
     }
   }
 
-  private static boolean goesBefore(Site site, Site other) {
-    return highestPriority(site).compareTo(highestPriority(other)) < 0;
+  private static boolean goesBefore(Site waiting, Site connected) {
+    return highestPriority(waiting).compareTo(highestPriority(connected)) < 0;
   }
 
   private static Priority highestPriority(Site site) {

@@ -2,6 +2,7 @@ package io.mailraft.torture.application;
 
 import io.mailraft.torture.check.FairnessCheck;
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -42,7 +43,7 @@ final class Campaign {
 
   /** Returns the idempotency key of a single message. */
   String key(FairnessCheck.Kind kind) {
-    return name + "-" + kind.ordinal();
+    return name + "-" + kind.name().toLowerCase(Locale.ROOT);
   }
 
   /** Returns the request for the campaign. */

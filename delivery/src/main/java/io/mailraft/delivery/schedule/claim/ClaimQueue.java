@@ -45,8 +45,7 @@ public final class ClaimQueue {
         .add(activeClaim);
     Claim claim = activeClaim.claim();
     // The leader has chosen this claim by turns already. A node gets only a part of a throttle's
-    // sends,
-    // so a second wait for the turn of a backlog can take seconds.
+    // sends, so a second wait for the turn of a backlog can take seconds.
     turns.addEarly(claim.messageId(), claim.flow(), claim.weight());
     count(activeClaim, 1);
   }

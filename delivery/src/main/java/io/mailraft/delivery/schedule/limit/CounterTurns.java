@@ -8,17 +8,27 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Turns of sites that wait in different {@link SendPermitQueue}s for the same counter, like that of
  * a zone (I15). Thread-safe. The lock of this class is taken under those of the queues.
  *
  * <p>While a counter is scarce, a site leaves the permit to a site of another queue whose turn
- * comes earlier, if that site could send now. A site that waits for another counter, or does not
- * use its turn in time, keeps nobody waiting.
+ * comes earlier, if that site could send now. A site that waits for another counter keeps nobody
+ * waiting. If nobody has sent after {@link #GRACE_NANOS}, the counter has no turns for nine times
+ * as long. So sites that cannot use their turns, or that yield to each other, cost at most a tenth
+ * of the time.
  */
 final class CounterTurns {
+  /** Time in which a site with an open connection uses its turn. */
+  static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final long WITHOUT_TURNS_NANOS = 9 * GRACE_NANOS;
+
   /** Number of lines whose first site is considered. */
   private static final int CHECKED_MAX = 8;
 
@@ -27,15 +37,18 @@ final class CounterTurns {
   /** Counters for which sites wait. */
   private final Map<String, Counter> counters = new HashMap<>();
 
-  /** Time since which others leave permits to a site, by the monotonic clock. */
-  private final Map<Entry, Long> favoured = new HashMap<>();
-
   private static final class Counter {
     private final FairQueue<Entry> waiting = new FairQueue<>();
     private final Set<SendPermitQueue> yielding = new LinkedHashSet<>();
 
     /** Whether the last send has taken the last permit. */
     private boolean scarce = true;
+
+    /** Time at which the first site has yielded since the last send, by the monotonic clock. */
+    private OptionalLong yieldedNanos = OptionalLong.empty();
+
+    /** Time at which a turn was last left unused. */
+    private OptionalLong unusedNanos = OptionalLong.empty();
   }
 
   CounterTurns(SendPermits permits) {
@@ -44,7 +57,7 @@ final class CounterTurns {
 
   /** Lets a site wait for each of its counters, as {@link Turns#join} does. */
   synchronized void join(Entry site, List<Claim> next) {
-    favoured.remove(site);
+
     for (String name : site.queue().counters()) {
       var _ = Turns.join(counters.computeIfAbsent(name, _ -> new Counter()).waiting, site, next);
     }
@@ -57,7 +70,7 @@ final class CounterTurns {
   synchronized boolean yields(Entry site, long nowNanos) {
     for (String name : site.queue().counters()) {
       Counter counter = counters.get(name);
-      if (counter != null && counter.scarce && hasEarlierRival(counter, site, nowNanos)) {
+      if (counter != null && counter.scarce && mustYield(counter, site, nowNanos)) {
         counter.yielding.add(site.queue());
         return true;
       }
@@ -65,17 +78,26 @@ final class CounterTurns {
     return false;
   }
 
-  private boolean hasEarlierRival(Counter counter, Entry site, long nowNanos) {
-    for (Entry rival : counter.waiting.heads(CHECKED_MAX)) {
-      if (rival.queue() == site.queue()) {
-        return false;
-      }
-      if (permits.ready(rival.queue().counters())
-          && nowNanos - favoured.computeIfAbsent(rival, _ -> nowNanos)
-              < SendPermitQueue.CALL_NANOS) {
-        return true;
-      }
+  private boolean mustYield(Counter counter, Entry site, long nowNanos) {
+    if (counter.unusedNanos.isPresent()
+        && nowNanos - counter.unusedNanos.getAsLong() < WITHOUT_TURNS_NANOS) {
+      return false;
     }
+    Optional<Entry> rival =
+        counter.waiting.heads(CHECKED_MAX).stream()
+            .takeWhile(head -> head.queue() != site.queue())
+            .filter(head -> permits.ready(head.queue().counters()))
+            .findFirst();
+    if (rival.isEmpty()) {
+      return false;
+    }
+    counter.yieldedNanos = OptionalLong.of(counter.yieldedNanos.orElse(nowNanos));
+    if (nowNanos - counter.yieldedNanos.getAsLong() < GRACE_NANOS) {
+      return true;
+    }
+    counter.yieldedNanos = OptionalLong.empty();
+    counter.unusedNanos = OptionalLong.of(nowNanos);
+    counter.waiting.moveLast(rival.get());
     return false;
   }
 
@@ -85,7 +107,7 @@ final class CounterTurns {
    * @param sent whether the site has taken permits, which counts as the turn of its tenant
    */
   synchronized void leave(Entry site, boolean sent) {
-    favoured.remove(site);
+
     for (String name : site.queue().counters()) {
       Counter counter = counters.get(name);
       if (counter == null || (!sent && !counter.waiting.contains(site))) {
@@ -93,6 +115,7 @@ final class CounterTurns {
       }
       if (sent) {
         counter.scarce = !permits.ready(List.of(name));
+        counter.yieldedNanos = OptionalLong.empty();
       }
       if (sent && counter.waiting.contains(site)) {
         counter.waiting.prefer(site);

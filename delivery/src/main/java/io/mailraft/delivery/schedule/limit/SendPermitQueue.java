@@ -34,7 +34,7 @@ public final class SendPermitQueue {
   private static final Logger LOG = LoggerFactory.getLogger(SendPermitQueue.class);
   private static final int CALLED_FIRST = 4;
   private static final int CALLED_MAX = 256;
-  static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final List<String> counters;
@@ -160,7 +160,7 @@ public final class SendPermitQueue {
     if (turns.yields(permitEntry, System.nanoTime())) {
       closed = true;
       yielded = true;
-      resumeAfter(CALL_NANOS);
+      resumeAfter(CounterTurns.GRACE_NANOS);
       return 0;
     }
     int given = permits.take(counters, most);
