@@ -83,6 +83,7 @@ public final class FeedbackModule implements AutoCloseable {
     WebhookClient client =
         new WebhookClient(
             dns,
+            context.config().delivery().refusedNetworks(),
             accountWebhooks::secretsOf,
             Authorities.load(context.config().delivery().authorities()),
             clock);

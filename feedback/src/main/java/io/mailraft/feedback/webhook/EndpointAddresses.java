@@ -66,8 +66,13 @@ public final class EndpointAddresses {
   private static final int ADDRESSES_MAX = 4;
 
   private final DnsResolver dns;
+  private final List<Cidr> refusedNetworks;
 
-  EndpointAddresses(DnsResolver dns) {
+  /**
+   * @param refusedNetworks public networks that are closed to the endpoints of accounts
+   */
+  EndpointAddresses(DnsResolver dns, List<Cidr> refusedNetworks) {
+    this.refusedNetworks = refusedNetworks;
     this.dns = dns;
   }
 
@@ -81,6 +86,15 @@ public final class EndpointAddresses {
     List<InetAddress> found = withoutDns(host);
     if (found.isEmpty()) {
       found = lookup(host, endpoint.timeout().toMillis());
+    }
+    if (endpoint.owner().isPresent()) {
+      found =
+          found.stream()
+              .filter(
+                  address ->
+                      !Cidr.anyContains(refusedNetworks, address)
+                          || Cidr.anyContains(endpoint.allowedNetworks(), address))
+              .toList();
     }
     // An account must not learn the names and addresses of the operator's network.
     if (endpoint.owner().isPresent()

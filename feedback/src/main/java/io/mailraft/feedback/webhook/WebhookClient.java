@@ -25,6 +25,7 @@ import com.linecorp.armeria.common.SplitHttpResponse;
 import com.linecorp.armeria.common.logging.RequestLogProperty;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
@@ -79,16 +80,18 @@ public final class WebhookClient implements AutoCloseable {
   private @Nullable ClientFactory factory;
 
   /**
+   * @param refusedNetworks public networks that are closed to the endpoints of accounts
    * @param secrets returns the secrets that an endpoint can use
    * @param authorities authorities that sign the certificates of endpoints
    * @param clock wall clock, for the timestamps of requests
    */
   public WebhookClient(
       DnsResolver dns,
+      List<Cidr> refusedNetworks,
       Function<WebhookConfig, StoredSecrets> secrets,
       TrustManagerFactory authorities,
       InstantSource clock) {
-    this.addresses = new EndpointAddresses(dns);
+    this.addresses = new EndpointAddresses(dns, refusedNetworks);
     this.secrets = secrets;
     this.clock = clock;
     this.authorities = authorities;

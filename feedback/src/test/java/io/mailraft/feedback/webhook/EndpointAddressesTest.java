@@ -1,10 +1,22 @@
 package io.mailraft.feedback.webhook;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.config.hook.EventFilter;
+import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.HostPort;
+import io.mailraft.delivery.dns.DnsResolver;
 import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ForkJoinPool;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,5 +53,33 @@ final class EndpointAddressesTest {
   @ValueSource(strings = {"8.8.8.8", "172.32.0.1", "2606:4700::1"})
   void a_public_address_is_allowed(String text) {
     assertThat(EndpointAddresses.isAllowed(InetAddress.ofLiteral(text), List.of())).isTrue();
+  }
+
+  @Test
+  void the_endpoint_of_an_account_cannot_lead_into_a_refused_network() throws Exception {
+    // No connection is opened, and an address needs no lookup.
+    DnsResolver dns =
+        new DnsResolver(
+            new DnsConfig(List.of(new HostPort("127.0.0.1", 9)), Duration.ofSeconds(1)),
+            ForkJoinPool.commonPool());
+    WebhookConfig endpoint =
+        new WebhookConfig(
+            "shop",
+            URI.create("http://172.32.0.1/"),
+            List.of(),
+            WebhookConfig.Format.STANDARD,
+            EventFilter.ALL,
+            1,
+            1000,
+            Duration.ofSeconds(1),
+            List.of(),
+            SecretHeaders.NONE,
+            List.of(),
+            Optional.of(new WebhookConfig.Owner("shop", Duration.ofDays(1), 0, 0)));
+
+    assertThat(new EndpointAddresses(dns, List.of()).find(endpoint)).hasSize(1);
+    assertThatThrownBy(
+            () -> new EndpointAddresses(dns, List.of(Cidr.parse("172.32.0.0/24"))).find(endpoint))
+        .hasMessageContaining("no public address");
   }
 }

@@ -114,6 +114,7 @@ class WebhookSenderTest {
         new DnsResolver(
             new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
             ForkJoinPool.commonPool()),
+        List.of(),
         _ ->
             name ->
                 Optional.ofNullable(secrets.get(name))
