@@ -6,9 +6,8 @@ public record Flow(Sender sender, Priority priority) implements Comparable<Flow>
   public static final Flow DEFAULT = new Flow(Sender.NONE, Priority.NORMAL);
 
   /**
-   * Parses the result of {@link #text}.
-   *
-   * @throws IllegalArgumentException if the text has another form
+   * Parses the result of {@link #text}. Accepts any text, because a record of the log must never
+   * make its apply fail (I8).
    */
   public static Flow parse(String text) {
     if (text.isEmpty()) {
@@ -17,9 +16,9 @@ public record Flow(Sender sender, Priority priority) implements Comparable<Flow>
     Priority priority =
         switch (text.charAt(0)) {
           case 'h' -> Priority.HIGH;
-          case 'n' -> Priority.NORMAL;
+
           case 'l' -> Priority.LOW;
-          default -> throw new IllegalArgumentException("unknown priority of the flow " + text);
+          default -> Priority.NORMAL;
         };
     return new Flow(Sender.parse(text.substring(1)), priority);
   }
