@@ -133,6 +133,7 @@ class HttpAuthenticatorTest {
 
   private AccessConfig users() throws IOException {
     Path users = directory.resolve("users");
+    AccessFixtures.add(users, "monitor", "s3cret", "read");
     AccessFixtures.add(users, "alice", "s3cret");
     return AccessFixtures.access(Optional.of(users));
   }
@@ -172,6 +173,8 @@ class HttpAuthenticatorTest {
       assertThat(get(servers, path).statusCode()).as(path).isEqualTo(200);
     }
     assertThat(get(servers, "/metrics", "Authorization", basic("alice", "s3cret")).statusCode())
+        .isEqualTo(403);
+    assertThat(get(servers, "/metrics", "Authorization", basic("monitor", "s3cret")).statusCode())
         .isEqualTo(200);
   }
 
@@ -188,11 +191,12 @@ class HttpAuthenticatorTest {
   }
 
   @Test
-  void monitoring_needs_no_account_if_an_allow_list_is_set() throws Exception {
+  void an_allow_list_opens_the_reason_of_readyz_but_not_the_metrics_of_all_accounts()
+      throws Exception {
     unready = Optional.of("the disk of /srv/data is nearly full");
     HttpServers servers =
         servers(users(), REQUIRED, Optional.empty(), List.of(Cidr.parse("127.0.0.0/8")), List.of());
-    assertThat(get(servers, "/metrics").statusCode()).isEqualTo(200);
+    assertThat(get(servers, "/metrics").statusCode()).isEqualTo(401);
     assertThat(get(servers, "/readyz").body()).isEqualTo("the disk of /srv/data is nearly full\n");
     assertThat(get(servers, "/who").statusCode()).isEqualTo(401);
   }

@@ -2,6 +2,7 @@ package io.mailraft.delivery.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Feeder;
@@ -15,6 +16,7 @@ import io.mailraft.testkit.SmtpSink.Received;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -139,8 +141,11 @@ class BackOffTest {
   void refusals_of_one_sender_do_not_stop_the_mail_of_others() throws Exception {
     AtomicInteger refused = new AtomicInteger();
     AtomicInteger refusedBefore = new AtomicInteger();
+    CountDownLatch offered = new CountDownLatch(1);
     SinkScript script =
         point -> {
+          // Otherwise the site can count as dead before mail of another sender waits.
+          Uninterruptibles.awaitUninterruptibly(offered);
           if (point.stage() != SessionStage.MAIL) {
             return SinkAction.PROCEED;
           }
@@ -155,6 +160,7 @@ class BackOffTest {
         Rig rig = Rig.to(sink.port()).connections(1).start()) {
       offer(rig, "bad@from.example", 50);
       offer(rig, "good@from.example", 5);
+      offered.countDown();
       List<Outcome> outcomes = rig.await(55);
       assertThat(outcomes)
           .filteredOn(outcome -> outcome.claim().message().sender().startsWith("good@"))

@@ -161,7 +161,7 @@ class SelfServiceTest {
 
   private String send(String key, String recipient, String subject) throws Exception {
     String message =
-        ("{'from': 'shop@example.com', 'to': '%s', 'subject': '%s', 'text': 'x', 'messageId': '<1@example.com>', 'queuePriority': 'low', 'tags': ['a'], 'headers': {'X-Order': '17', 'X-Operator': 'o', 'X-Listmonk-Campaign': '%s'}}")
+        "{'from': 'shop@example.com', 'to': '%s', 'subject': '%s', 'text': 'x', 'messageId': '<1@example.com>', 'queuePriority': 'low', 'tags': ['a'], 'headers': {'X-Order': '17', 'X-Operator': 'o', 'X-Listmonk-Campaign': '%s'}}"
             .formatted(recipient, subject, CAMPAIGN);
     return call(key, 202, "POST", "/v1/messages", message).get("id").asText();
   }

@@ -262,8 +262,13 @@ class WebhookTest {
             return Collections.disjoint(eventsSince(node, 1), before);
           });
       run.cluster.awaitDrained(ClusterRun.TIMEOUT);
-      receiver.script(_ -> Answer.OK);
       assertThat(run(node, 0, "webhook", "retry", "shop")).contains("is being repeated");
+      // The node still has the deleted events in memory, and would send them without a gap.
+      node.kill();
+      receiver.script(_ -> Answer.OK);
+      node.start();
+      run.cluster.awaitReady(node, ClusterRun.TIMEOUT);
+
       Await.until(
           ClusterRun.TIMEOUT,
           "the gap is reported",
