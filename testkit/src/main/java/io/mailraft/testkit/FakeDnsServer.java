@@ -51,6 +51,9 @@ public final class FakeDnsServer implements AutoCloseable {
   private static final int STRING_CHARS_MAX = 255;
   private static final int PORT_TRIES = 20;
 
+  /** The default buffer drops queries when a test looks up hundreds of names at once. */
+  private static final int RECEIVE_BUFFER_BYTES = 1 << 20;
+
   private enum Failure {
     SERVFAIL,
     NO_ANSWER
@@ -91,8 +94,10 @@ public final class FakeDnsServer implements AutoCloseable {
       ServerSocket tcp = new ServerSocket(port, 50, address);
       try {
         DatagramSocket udp = new DatagramSocket(new InetSocketAddress(address, tcp.getLocalPort()));
+        udp.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
         FakeDnsServer server = new FakeDnsServer(udp, tcp);
-        Thread.ofVirtual().name("dns-udp").start(server::serveUdp);
+        // A virtual thread would wait behind those of the code under test.
+        Thread.ofPlatform().daemon().name("dns-udp").start(server::serveUdp);
         Thread.ofVirtual().name("dns-tcp").start(server::serveTcp);
         return server;
       } catch (BindException e) {
