@@ -7,11 +7,16 @@ import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.shard.row.Lane;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Limit of the heap for the active lanes of a shard (I9). Clients choose the domains, and every
@@ -52,8 +57,35 @@ final class LaneMemory {
   }
 
   /** Returns whether due deliveries can be queued. They leave a quarter of the room to new mail. */
-  static boolean hasRoomForDue(Counters counters, long bytesMax) {
-    return counters.bytes() <= dueBytesMax(bytesMax);
+  boolean hasRoomForDue() {
+    return counters.bytes() <= dueBytesMax(bytesMax.getAsLong());
+  }
+
+  /**
+   * Returns a test of whether a due delivery of a lane can be queued. It counts the lanes that it
+   * has accepted. Small accounts can also use half of the room for new mail.
+   */
+  Predicate<Lane> roomForDue() {
+    long max = bytesMax.getAsLong();
+    Set<Lane> accepted = new HashSet<>();
+    Map<String, Long> ofAccounts = new HashMap<>();
+    long[] total = {counters.bytes()};
+    return lane -> {
+      if (counters.lanes().containsKey(lane) || accepted.contains(lane)) {
+        return true;
+      }
+      String account = lane.flow().sender().owner();
+      boolean small =
+          !account.isEmpty()
+              && ofAccounts.computeIfAbsent(account, counters::bytes) <= max / SMALL_ACCOUNTS;
+      if (total[0] > (small ? max / 8 * 7 : dueBytesMax(max))) {
+        return false;
+      }
+      accepted.add(lane);
+      total[0] += bytes(lane);
+      ofAccounts.merge(account, bytes(lane), Long::sum);
+      return true;
+    };
   }
 
   private static long dueBytesMax(long bytesMax) {

@@ -82,8 +82,7 @@ final class ShardLeader implements AutoCloseable {
   private final PeriodicTasks tasks;
   private volatile boolean open = true;
   private final Duration cleanupInterval;
-  private long nextLanesWarning = System.nanoTime();
-  private byte[] dueCursor = ShardKeys.FIRST;
+  private final DueSearch due;
 
   ShardLeader(
       RaftGroupHandle group,
@@ -95,6 +94,12 @@ final class ShardLeader implements AutoCloseable {
       Supplier<ClusterState> control,
       PeriodicTasks parentTasks) {
     this.tasks = parentTasks.group();
+    this.due =
+        new DueSearch(
+            group,
+            stateMachine.counters(),
+            new LaneMemory(stateMachine.counters(), settings.laneBytesMax()),
+            this::proposeDue);
     this.schedulerThread =
         Thread.ofPlatform()
             .daemon()
@@ -405,56 +410,17 @@ final class ShardLeader implements AutoCloseable {
     dropUploads();
   }
 
-  /**
-   * Requeues due deliveries.
-   *
-   * <p>The cursor skips the tombstones of rows that were released before. No row can appear before
-   * the cursor: a delivery is deferred until the timestamp of its entry or later, and timestamps
-   * never decrease. The timestamp is read before the scan, so entries that the scan misses are not
-   * older.
-   */
   private void releaseDue() throws InterruptedException {
-    List<DeliveryRef> due = new ArrayList<>();
-    do {
-      if (!hasRoomForDue()) {
-        return;
-      }
-      due.clear();
-      long stamp = group.applied().stampMillis();
-      long now = nowMillis();
-      long[] last = {now};
-      group
-          .view()
-          .scan(
-              ShardKeys.DUE,
-              dueCursor,
-              ShardKeys.millis(now + 1),
-              (key, value) -> {
-                last[0] = ShardKeys.firstMillis(key);
-                due.add(ref(ShardKeys.lastDelivery(key), ShardKeys.dueLane(value), 0));
-                return due.size() < REFS_MAX;
-              });
-      if (!due.isEmpty()
-          && await(Record.newBuilder().setRequeue(RequeueDue.newBuilder().addAllDeliveries(due)))
-              .isEmpty()) {
-        return;
-      }
-      dueCursor = ShardKeys.millis(Math.min(last[0], stamp));
-    } while (open && due.size() == REFS_MAX);
+    boolean more = true;
+    while (open && more) {
+      more = due.requeueSome(nowMillis());
+    }
   }
 
-  private boolean hasRoomForDue() {
-    boolean room =
-        LaneMemory.hasRoomForDue(stateMachine.counters(), settings.laneBytesMax().getAsLong());
-    if (!room && System.nanoTime() - nextLanesWarning >= 0) {
-      nextLanesWarning = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-      LOG.warn(
-          "due deliveries wait, because queued mail has too many recipient domains; cancel mail or"
-              + " increase the heap group={} domains={}",
-          group.name(),
-          stateMachine.counters().lanes().size());
-    }
-    return room;
+  private boolean proposeDue(List<DeliveryRef> deliveries) throws InterruptedException {
+    return await(
+            Record.newBuilder().setRequeue(RequeueDue.newBuilder().addAllDeliveries(deliveries)))
+        .isPresent();
   }
 
   /**
