@@ -63,6 +63,12 @@ final class ClaimScheduler implements ShardEvents {
   /** Maximum number of deliveries of a lane in one turn. */
   static final int QUANTUM = 32;
 
+  /**
+   * Deliveries in one turn for each unit of weight, while tenants share a limited domain. Longer
+   * turns make shares inexact for minutes.
+   */
+  private static final int SHARED_QUANTUM = 4;
+
   /** Maximum number of deliveries in one plan. */
   static final int PLAN_MAX = 1024;
 
@@ -427,9 +433,13 @@ final class ClaimScheduler implements ShardEvents {
       int limit,
       Map<Integer, ClaimDeliveries.Builder> plans) {
     NodeClaims nodeClaims = to.getValue();
+    int quantum =
+        group.scope().isPresent() && group.lanes().lines() > 1
+            ? Math.min(QUANTUM, SHARED_QUANTUM * rotation.weight(lane))
+            : QUANTUM;
     int rows =
         Math.min(
-            Math.min(QUANTUM, nodeClaims.room(lane)),
+            Math.min(quantum, nodeClaims.room(lane)),
             Math.min(limit, group.lanes().allowance(lane.flow().priority())));
     LaneCursors.Reading reading = cursors.begin(lane, rows);
     read(reading);

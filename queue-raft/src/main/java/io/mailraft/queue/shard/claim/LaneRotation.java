@@ -88,7 +88,7 @@ public final class LaneRotation {
     Optional<LimitScope> scope = limitOf.apply(lane);
     Group group =
         scope.isEmpty() ? zone.open : limited.computeIfAbsent(scope.get(), this::newGroup);
-    group.lanes.add(lane, lane.flow(), weights.applyAsInt(lane.flow()));
+    group.lanes.add(lane, lane.flow(), weight(lane));
     groups.put(lane, group);
     scope.ifPresent(this::unpark);
     any = true;
@@ -108,13 +108,18 @@ public final class LaneRotation {
         scope.withoutSender(), (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
   }
 
+  /** Returns the weight of the tenant of a lane. */
+  public int weight(Lane lane) {
+    return weights.applyAsInt(lane.flow());
+  }
+
   private Zone zone(String name) {
     return zones.computeIfAbsent(name, _ -> new Zone());
   }
 
   /** Counts the claims of a lane's turn, and moves the lane behind the others of its tenant. */
   public void onTurn(Group group, Lane lane, int claims) {
-    group.lanes.onSent(lane.flow(), weights.applyAsInt(lane.flow()), claims);
+    group.lanes.onSent(lane.flow(), weight(lane), claims);
     group.lanes.moveLast(lane);
   }
 
