@@ -31,9 +31,12 @@ import io.mailraft.api.admin.WhoAmIResponse;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.queue.control.SuspendedTargets;
+import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.GeneratedCredentials;
 import io.mailraft.security.auth.ConsoleSessions;
+import java.util.function.Supplier;
 
 /** gRPC service for accounts, API keys, logins to the web console and the audit log. */
 public final class AccountService extends AccountsGrpc.AccountsImplBase {
@@ -46,6 +49,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   private final AuditEntries audit;
   private final MailraftConfig config;
   private final CurrentSettings document;
+  private final Supplier<SuspendedTargets> suspended;
 
   /**
    * @param config settings of this node, for the addresses of its listeners
@@ -55,7 +59,9 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
       ConsoleSessions sessions,
       AuditEntries audit,
       MailraftConfig config,
-      CurrentSettings document) {
+      CurrentSettings document,
+      Supplier<SuspendedTargets> suspended) {
+    this.suspended = suspended;
     this.document = document;
     this.accounts = accounts;
     this.sessions = sessions;
@@ -88,8 +94,22 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         observer,
         () -> {
           checkOwnZone(request.getAccount().getOwnZone());
+          checkNotSuspended(request.getAccount().getName());
           return accounts.set(request.getAccount(), request.getPassword(), request.getCreate());
         });
+  }
+
+  /** A suspension refers to a name, and still holds the mail of a removed account. */
+  private void checkNotSuspended(String name) {
+    if (suspended.get().find(SuspensionTarget.Kind.ACCOUNT, name).isPresent()
+        && !accounts.exists(name)) {
+      throw new IllegalArgumentException(
+          "the name "
+              + name
+              + " is suspended; choose another one, or cancel its mail and run \"mailraft resume --account "
+              + name
+              + "\"");
+    }
   }
 
   private void checkOwnZone(String zone) {

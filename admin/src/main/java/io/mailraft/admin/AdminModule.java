@@ -134,12 +134,13 @@ public final class AdminModule {
                 version,
                 queue,
                 context.router(),
-                delivery.dns()::dnssec),
+                delivery.dns()::dnssec,
+                policy.access().authenticator()::accounts),
             new DocumentService(queue, settings, delivery::route, security.secrets()),
             new DiagnosticsService(
                 context.config(),
                 context.router(),
-                policy.access()::trustsRouting,
+                policy.access().authenticator(),
                 domainCheck,
                 recipientProbe,
                 context.replies(),
@@ -162,7 +163,8 @@ public final class AdminModule {
                 policy.access().sessions(),
                 audit,
                 context.config(),
-                queue::settings)),
+                queue::settings,
+                () -> queue.cluster().targets())),
         audit,
         NodeData.of(queue.freshness()));
   }

@@ -35,12 +35,14 @@ import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.router.Router;
+import io.mailraft.security.account.Account;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** gRPC service for the state of the cluster: status, replicas, suspensions and quotas. */
 final class ClusterService extends ClusterGrpc.ClusterImplBase {
@@ -54,6 +56,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Queue queue;
   private final Supplier<Router> router;
   private final Supplier<DnssecStatus> dnssec;
+  private final Supplier<Stream<Account>> accounts;
   private final SuspensionRpcs suspensions;
 
   /**
@@ -71,7 +74,9 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
       String version,
       Queue queue,
       Supplier<Router> router,
-      Supplier<DnssecStatus> dnssec) {
+      Supplier<DnssecStatus> dnssec,
+      Supplier<Stream<Account>> accounts) {
+    this.accounts = accounts;
     this.config = config;
     this.notices = notices;
     this.clusterNotices = clusterNotices;
@@ -211,7 +216,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void quota(QuotaRequest request, StreamObserver<QuotaResponse> observer) {
-    respond(observer, () -> new QuotaRpc(queue, queue.clusterClock()).handle(request));
+    respond(observer, () -> new QuotaRpc(queue, accounts, queue.clusterClock()).handle(request));
   }
 
   @Override

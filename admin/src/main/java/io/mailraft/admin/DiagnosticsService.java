@@ -28,14 +28,14 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.router.Router;
-import java.util.function.Predicate;
+import io.mailraft.security.auth.Authenticator;
 import java.util.function.Supplier;
 
 /** gRPC service for checks and trials, which send no mail and change nothing. */
 final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private final MailraftConfig config;
   private final Supplier<Router> router;
-  private final Predicate<String> mayChooseZone;
+  private final Authenticator accounts;
   private final CheckRpc check;
   private final ProbeRpc probe;
   private final ReplyRpc replies;
@@ -45,21 +45,20 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
    * Creates the service of a node.
    *
    * @param router router that the listeners use at present
-   * @param mayChooseZone whether an account may choose the zone of its messages
    * @param replies classifier of refusals
    * @param rewriting trial of the rules that rewrite mail
    */
   DiagnosticsService(
       MailraftConfig config,
       Supplier<Router> router,
-      Predicate<String> mayChooseZone,
+      Authenticator accounts,
       DomainCheck check,
       RecipientProbe probe,
       RuleClassifier replies,
       RewritingRpc rewriting) {
     this.config = config;
     this.router = router;
-    this.mayChooseZone = mayChooseZone;
+    this.accounts = accounts;
     this.check = new CheckRpc(check);
     this.probe = new ProbeRpc(probe);
     this.replies = new ReplyRpc(replies);
@@ -69,7 +68,10 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   @Override
   public void route(RouteRequest request, StreamObserver<RouteResponse> observer) {
     respond(
-        observer, () -> new RouteRpc(config.smtp(), router.get(), mayChooseZone).handle(request));
+        observer,
+        () ->
+            new RouteRpc(config.smtp(), router.get(), accounts::account, accounts::reservations)
+                .handle(request));
   }
 
   @Override

@@ -36,6 +36,7 @@ import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -461,14 +462,14 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   @Override
   public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
       throws QueueException {
-    checkAccount(account);
+    checkAccount(MessageOwner.userName(account));
     return quotaClient.take(account, senderDomains, recipients);
   }
 
   /**
    * Charges deliveries with the priority high to the quota of their account.
    *
-   * @param account name of the account
+   * @param account id of the account
    * @return why the deliveries must have the priority normal; empty if they can have high
    */
   public Optional<String> chargeHighPriority(String account, int recipients) {

@@ -8,8 +8,13 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.QuotaUsage;
+import io.mailraft.security.account.Account;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Handler of {@code mailraft quota}: the use of quotas, from the replica of this node. */
 public final class QuotaRpc {
@@ -18,8 +23,10 @@ public final class QuotaRpc {
 
   private final Queue queue;
   private final InstantSource clock;
+  private final Supplier<Stream<Account>> accounts;
 
-  public QuotaRpc(Queue queue, InstantSource clock) {
+  public QuotaRpc(Queue queue, Supplier<Stream<Account>> accounts, InstantSource clock) {
+    this.accounts = accounts;
     this.queue = queue;
     this.clock = clock;
   }
@@ -40,10 +47,16 @@ public final class QuotaRpc {
     Quotas quotas = queue.settings().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE);
     QuotaTable table = queue.control().quotas();
     long now = clock.millis();
+    Map<String, String> ids =
+        accounts
+            .get()
+            .collect(
+                Collectors.toMap(
+                    account -> Quotas.account(account.name()), Account::id, (first, _) -> first));
     List<QuotaUsage> usages =
         name.isEmpty()
             ? QuotaUsage.all(table, quotas, now, USAGES_MAX + 1)
-            : QuotaUsage.of(table, quotas, name, now);
+            : QuotaUsage.of(table, quotas, name, ids.getOrDefault(Quotas.account(name), name), now);
     QuotaResponse.Builder response =
         QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);
     usages.stream()
@@ -53,12 +66,19 @@ public final class QuotaRpc {
                 response.addUses(
                     io.mailraft.api.admin.QuotaUse.newBuilder()
                         .setScope(QuotaCounter.word(usage.counter().scope()))
-                        .setName(usage.counter().key())
+                        .setName(shownName(usage.counter(), ids))
                         .setUnit(QuotaCounter.word(usage.counter().unit()))
                         .setPeriod(QuotaCounter.word(usage.counter().period()))
                         .setLimit(usage.limit())
                         .setUsed(usage.used())
                         .setUntilMillis(usage.untilMillis())));
     return response.build();
+  }
+
+  /**
+   * The counter of a removed account keeps its id, so that it is not taken for that of a later one.
+   */
+  private static String shownName(QuotaCounter counter, Map<String, String> ids) {
+    return counter.key().equals(ids.get(counter.owner())) ? counter.owner() : counter.key();
   }
 }

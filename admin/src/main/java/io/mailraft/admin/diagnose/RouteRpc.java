@@ -8,19 +8,24 @@ import io.mailraft.api.admin.RouteResponse;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.MimeLimits;
+import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.MessageRouter;
 import io.mailraft.router.Router;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.router.ZoneDecision;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.account.Reservations;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -34,37 +39,49 @@ public final class RouteRpc {
 
   private final List<SmtpConfig> listeners;
   private final Router router;
-  private final Predicate<String> mayChooseZone;
+  private final Function<String, Account> accounts;
+  private final Supplier<Optional<Reservations>> reserved;
 
   /**
-   * @param mayChooseZone whether an account may choose the zone of its messages
+   * @param accounts returns the account with a name, or one with the defaults
+   * @param reserved returns the zones that accounts have; empty before the node has read them
    */
-  public RouteRpc(List<SmtpConfig> listeners, Router router, Predicate<String> mayChooseZone) {
+  public RouteRpc(
+      List<SmtpConfig> listeners,
+      Router router,
+      Function<String, Account> accounts,
+      Supplier<Optional<Reservations>> reserved) {
     this.listeners = listeners;
     this.router = router;
-    this.mayChooseZone = mayChooseZone;
+    this.accounts = accounts;
+    this.reserved = reserved;
   }
 
   /**
    * Returns the zones of the recipients, in the order of the request.
    *
    * @throws IllegalArgumentException if the request does not describe a valid message
+   * @throws QueueException if the node has not read the accounts yet
    */
-  public RouteResponse handle(RouteRequest request) {
+  public RouteResponse handle(RouteRequest request) throws QueueException {
     int recipients = request.getRecipientsCount();
     if (recipients == 0 || recipients > RECIPIENTS_MAX) {
       throw new IllegalArgumentException(
           recipients + " recipients; expected 1 to " + RECIPIENTS_MAX);
     }
     SmtpConfig listener = listener(request.getListener());
-    boolean trusted = listener.trustRouting() || mayChooseZone.test(request.getUser());
+    Account account = accounts.apply(request.getUser());
+    boolean trusted = listener.trustRouting() || account.trustRouting();
     MessageRouter routing =
         router.route(
             new RoutingInput(
-                headers(request.getHeadersList(), listener),
-                sender(request.getSender()),
-                origin(request.getOrigin()),
-                trusted));
+                    headers(request.getHeadersList(), listener),
+                    sender(request.getSender()),
+                    origin(request.getOrigin()),
+                    trusted)
+                .ofAccount(
+                    account.limits().policy().ownZone(),
+                    SenderRights.of(account, reserved).openZones()));
     RouteResponse.Builder response =
         RouteResponse.newBuilder().setListener(listener.name()).setTrusted(trusted);
     for (String recipient : request.getRecipientsList()) {

@@ -10,11 +10,15 @@ import io.mailraft.api.admin.RouteResponse;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.router.Router;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.account.Reservations;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,13 +49,21 @@ class RouteRpcTest {
           near: { originAddresses: [192.0.2.0/24] }
         """);
     MailraftConfig config = ConfigLoader.load(file);
-    return new RouteRpc(config.smtp(), new Router(config.zones()), "trusted"::equals);
+    return new RouteRpc(
+        config.smtp(),
+        new Router(config.zones()),
+        name -> new Account(name, name.equals("trusted")),
+        () -> Optional.of(Reservations.NONE));
   }
 
   private RouteResponse ask(Consumer<RouteRequest.Builder> change) {
     RouteRequest.Builder request = RouteRequest.newBuilder().addRecipients("a@other.example");
     change.accept(request);
-    return routeRpc().handle(request.build());
+    try {
+      return routeRpc().handle(request.build());
+    } catch (QueueException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private RecipientRoute first(Consumer<RouteRequest.Builder> change) {

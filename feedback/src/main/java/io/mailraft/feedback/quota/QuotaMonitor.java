@@ -99,8 +99,8 @@ public final class QuotaMonitor implements AutoCloseable {
                   QuotaCounter.word(counter.period()));
       return AddClusterEvent.newBuilder()
           .setKind(kind)
-          .setAccount(account ? counter.key() : "")
-          .setDomain(account ? "" : counter.key())
+          .setAccount(account ? counter.owner() : "")
+          .setDomain(account ? "" : counter.owner())
           .setText(
               kind == ClusterEventKind.QUOTA_EXCEEDED
                   ? consequence + " because of " + quota

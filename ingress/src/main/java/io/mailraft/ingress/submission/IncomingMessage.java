@@ -20,7 +20,6 @@ import io.mailraft.policy.hook.HookException;
 import io.mailraft.policy.hook.HookMessage;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.shard.row.SubjectWords;
@@ -473,9 +472,7 @@ public final class IncomingMessage implements AutoCloseable {
       QuotaReservation reservation;
       try {
         reservation =
-            context
-                .uploads()
-                .charge(MessageOwner.userName(envelope), senderDomains, recipients.size());
+            context.uploads().charge(envelope.getUser(), senderDomains, recipients.size());
       } catch (QueueException e) {
         // The first request, possibly on another node, may have used up the quota a moment ago.
         first = e.reason() == Reason.OVER_QUOTA ? complete.findOriginal() : first;

@@ -3,7 +3,6 @@ package io.mailraft.ingress.submission;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.KeptField;
 import io.mailraft.config.flow.Priority;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.ingress.submission.InvalidContentException.Fault;
 import io.mailraft.mail.header.ParsedHeaders;
@@ -109,6 +108,6 @@ final class QueueInstructions {
     // Otherwise an account could save up the quota of many days for one moment.
     return envelope.getSendAtMillis() > 0
         ? Optional.of("the message is scheduled")
-        : rules.chargeHighPriority(AccountIds.name(accountId), recipients);
+        : rules.chargeHighPriority(accountId, recipients);
   }
 }

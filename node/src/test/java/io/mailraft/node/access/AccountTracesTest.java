@@ -2,10 +2,16 @@ package io.mailraft.node.access;
 
 import static io.mailraft.node.rig.SigningNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.mailraft.api.admin.AccountsGrpc;
+import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SuspendRequest;
+import io.mailraft.api.admin.Target;
 import io.mailraft.ingress.http.v1.OpenApi;
 import io.mailraft.node.rig.ProviderNode;
 import io.mailraft.node.rig.RelayNode;
@@ -56,6 +62,7 @@ class AccountTracesTest {
 zones:
   default: { SINK }
   rival-pool: { SINK }
+quotas: { accounts: { Outlet: { messages: 1/day } } }
 """);
     provider.set(account(MARK, "rival.example").setOwnZone("rival-pool").setTrustRouting(true));
     provider.set(account("spy").setTrustRouting(true));
@@ -241,14 +248,7 @@ zones:
         ProviderNode.json(
             provider.http(
                 "shop", "POST", "/v1/suppressions", "{'address': 'earlier-gone@example.net'}"));
-    var _ =
-        provider
-            .node()
-            .admin()
-            .call(
-                AccountsGrpc.getRemoveAccountMethod(),
-                RemoveAccountRequest.newBuilder().setName("shop").build(),
-                RelayNode.TIMEOUT);
+    remove("shop");
 
     provider.set(account("shop"));
 
@@ -256,5 +256,69 @@ zones:
     for (String path : List.of("/v1/messages", "/v1/suppressions", "/queued/deferred/default")) {
       assertThat(provider.get("shop", path).toString()).as(path).doesNotContain("earlier");
     }
+  }
+
+  private void remove(String account) throws Exception {
+    var _ =
+        provider
+            .node()
+            .admin()
+            .call(
+                AccountsGrpc.getRemoveAccountMethod(),
+                RemoveAccountRequest.newBuilder().setName(account).build(),
+                RelayNode.TIMEOUT);
+  }
+
+  private int statusOfMessage(String account) {
+    return provider
+        .http(
+            account,
+            "POST",
+            "/v1/messages",
+            "{'from': 'app@outlet.example', 'to': 'ada@example.net', 'text': 'Hello'}")
+        .statusCode();
+  }
+
+  @Test
+  void a_later_account_with_the_same_name_has_its_whole_quota() throws Exception {
+    provider.set(account("Outlet"));
+    Await.until(RelayNode.TIMEOUT, "the end of the quota", () -> statusOfMessage("Outlet") == 429);
+    remove("Outlet");
+    provider.set(account("Outlet"));
+
+    assertThat(
+            provider
+                .node()
+                .admin()
+                .call(
+                    ClusterGrpc.getQuotaMethod(),
+                    io.mailraft.api.admin.QuotaRequest.newBuilder().setName("outlet").build(),
+                    RelayNode.TIMEOUT)
+                .getUsesList())
+        .extracting(QuotaUse::getName, QuotaUse::getUsed)
+        .containsExactly(tuple("outlet", 0L));
+    assertThat(provider.send("Outlet", "ada@example.net", "")).isNotEmpty();
+  }
+
+  @Test
+  void a_new_account_cannot_get_a_suspended_name() throws Exception {
+    provider.set(account("banned"));
+    var _ =
+        provider
+            .node()
+            .admin()
+            .call(
+                ClusterGrpc.getSuspendMethod(),
+                SuspendRequest.newBuilder()
+                    .setTarget(Target.newBuilder().setAccount("banned"))
+                    .setAuthor("test")
+                    .setReason("spam")
+                    .build(),
+                RelayNode.TIMEOUT);
+    provider.set(account("banned").setWeight(2));
+    remove("banned");
+
+    assertThatThrownBy(() -> provider.set(account("banned")))
+        .hasMessageContaining("the name banned is suspended");
   }
 }

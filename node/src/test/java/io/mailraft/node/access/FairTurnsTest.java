@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.WhyRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.node.rig.ProviderNode;
@@ -264,8 +266,26 @@ receivers:
               "login", "ada@example.net", ", 'headers': {'%s': 'private'}".formatted(header));
       assertThat(provider.delivery("login", id).get("zone").asText()).isEqualTo("default");
     }
+    assertThat(zoneByRouteCommand("bank")).isEqualTo("private");
+    assertThat(zoneByRouteCommand("login", "X-Sending-Zone: private", "X-Pool: private"))
+        .isEqualTo("default");
     assertThatThrownBy(() -> provider.set(account("typo").setOwnZone("privat")))
         .hasMessageContaining("has no zone privat");
+  }
+
+  private String zoneByRouteCommand(String account, String... headers) throws Exception {
+    RouteRequest request =
+        RouteRequest.newBuilder()
+            .setUser(account)
+            .addRecipients("ada@example.net")
+            .addAllHeaders(List.of(headers))
+            .build();
+    return provider
+        .node()
+        .admin()
+        .call(DiagnosticsGrpc.getRouteMethod(), request, RelayNode.TIMEOUT)
+        .getRoutes(0)
+        .getZone();
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.config.quota.Quota;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AccountIds;
+import io.mailraft.queue.model.MessageOwner;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Locale;
@@ -13,7 +15,8 @@ import java.util.Set;
  * Counter of a quota, for example the messages of an account per hour.
  *
  * @param scope kind of the key
- * @param key the account, the sender domain, or a pattern whose domains are counted together
+ * @param key the id of the account, the sender domain, or a pattern whose domains are counted
+ *     together
  */
 public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period period) {
 
@@ -80,13 +83,16 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   /**
    * Returns the counters to which a message is charged.
    *
-   * @param account account of the client; empty if none, in which case no account quota applies
+   * @param account user of the client in the form of {@link MessageOwner}; empty if none, in which
+   *     case no account quota applies
    */
   public static Set<QuotaCounter> of(Quotas quotas, String account, Set<String> senderDomains) {
     Set<QuotaCounter> counters = new LinkedHashSet<>();
-    String name = Quotas.account(account);
-    if (!name.isEmpty()) {
-      quotas.ofAccount(name).ifPresent(quota -> add(counters, Scope.ACCOUNT, name, quota));
+    String key = accountKey(account);
+    if (!key.isEmpty()) {
+      quotas
+          .ofAccount(accountName(key))
+          .ifPresent(quota -> add(counters, Scope.ACCOUNT, key, quota));
     }
     senderDomains.forEach(
         domain ->
@@ -94,6 +100,24 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
                 .ofDomain(domain)
                 .ifPresent(quota -> add(counters, Scope.DOMAIN, key(domain, quota), quota)));
     return counters;
+  }
+
+  /**
+   * An account of the cluster is counted by its id, so that a later one with its name starts at 0.
+   */
+  private static String accountKey(String user) {
+    return user.indexOf(':') > 0
+        ? user
+        : Quotas.account(MessageOwner.userName(user)).replace(':', '_');
+  }
+
+  private static String accountName(String key) {
+    return Quotas.account(AccountIds.name(key));
+  }
+
+  /** Returns the name of the account, or the domain or pattern, as the cluster document has it. */
+  public String owner() {
+    return scope == Scope.ACCOUNT ? accountName(key) : key;
   }
 
   /**
@@ -121,8 +145,13 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   /** Returns the counters to which mail of an account with the priority high is charged. */
   public static Set<QuotaCounter> ofHighPriority(Quotas quotas, String account) {
     Set<QuotaCounter> counters = new LinkedHashSet<>();
-    String name = Quotas.account(account);
-    add(counters, Scope.ACCOUNT, name, quotas.highPriorityOf(name), Quota.Unit.HIGH_PRIORITY);
+    String key = accountKey(account);
+    add(
+        counters,
+        Scope.ACCOUNT,
+        key,
+        quotas.highPriorityOf(accountName(key)),
+        Quota.Unit.HIGH_PRIORITY);
     return counters;
   }
 
@@ -132,8 +161,8 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
         switch (scope) {
           case ACCOUNT ->
               unit == Quota.Unit.HIGH_PRIORITY
-                  ? Optional.of(quotas.highPriorityOf(key))
-                  : quotas.ofAccount(key);
+                  ? Optional.of(quotas.highPriorityOf(owner()))
+                  : quotas.ofAccount(owner());
           case DOMAIN ->
               key.startsWith("*.")
                   ? Optional.ofNullable(quotas.senderDomains().get(key))

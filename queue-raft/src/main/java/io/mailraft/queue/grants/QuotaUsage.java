@@ -22,17 +22,19 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
   /**
    * Returns the quotas of an account or sender domain, including unused ones.
    *
-   * @param name the account or domain, not normalised
+   * @param name the domain, not normalised
+   * @param accountId id of the account with this name
    */
-  public static List<QuotaUsage> of(QuotaTable table, Quotas quotas, String name, long millis) {
+  public static List<QuotaUsage> of(
+      QuotaTable table, Quotas quotas, String name, String accountId, long millis) {
     Optional<String> domain =
         name.startsWith(SUBDOMAINS)
             ? DomainName.of(name.substring(SUBDOMAINS.length())).map(SUBDOMAINS::concat)
             : DomainName.of(name);
     return Stream.concat(
             Stream.concat(
-                QuotaCounter.of(quotas, name, Set.of()).stream(),
-                QuotaCounter.ofHighPriority(quotas, name).stream()
+                QuotaCounter.of(quotas, accountId, Set.of()).stream(),
+                QuotaCounter.ofHighPriority(quotas, accountId).stream()
                     .filter(counter -> table.row(counter.name()).isPresent())),
             QuotaCounter.of(quotas, "", domain.map(Set::of).orElse(Set.of())).stream())
         .flatMap(counter -> usage(table, quotas, counter, millis).stream())

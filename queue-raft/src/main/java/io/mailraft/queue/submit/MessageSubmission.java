@@ -57,7 +57,8 @@ public interface MessageSubmission {
    * before the commit. The caller returns the charge if the message is certainly not stored, or if
    * an earlier request stored the message.
    *
-   * @param account the authenticated account; empty if none, in which case no account quota applies
+   * @param account the user in the form of {@link io.mailraft.queue.model.MessageOwner}; empty if
+   *     none, in which case no account quota applies
    * @param senderDomains domains in the form of {@link io.mailraft.config.value.DomainName}
    * @param recipients number of deliveries of the message
    * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended, {@code

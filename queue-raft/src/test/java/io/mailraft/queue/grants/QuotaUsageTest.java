@@ -13,7 +13,7 @@ final class QuotaUsageTest {
 
   private static List<String> counters(String yaml, String name) throws ConfigException {
     Quotas quotas = ClusterDocumentYaml.parse(yaml, "test").quotas();
-    return QuotaUsage.of(new QuotaTable(), quotas, name, 0).stream()
+    return QuotaUsage.of(new QuotaTable(), quotas, name, name, 0).stream()
         .map(usage -> usage.counter().name())
         .toList();
   }

@@ -110,6 +110,11 @@ public final class AccountStore {
     return info(row(name).orElseThrow(() -> unknown(name)));
   }
 
+  /** Returns whether an account of the cluster has this name. Reads the replica of this node. */
+  public boolean exists(String name) {
+    return row(name).isPresent();
+  }
+
   /**
    * Returns whether an account of the cluster has this id. Reads only memory, which can be a moment
    * behind.

@@ -89,14 +89,6 @@ public final class AccessControl implements AutoCloseable {
     return new ListenerSecurity(Optional.of(authenticator), identity(files));
   }
 
-  /**
-   * Returns whether the X-Sending-Zone header of the account's messages is used to choose their
-   * zone.
-   */
-  public boolean trustsRouting(String account) {
-    return authenticator.trustsRouting(account);
-  }
-
   /** Returns the certificate of a listener. Listeners with the same files share one object. */
   private synchronized Optional<TlsIdentity> identity(Optional<ListenerCertificate> files)
       throws IOException {

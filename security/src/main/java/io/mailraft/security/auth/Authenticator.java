@@ -336,11 +336,6 @@ public final class Authenticator implements AutoCloseable {
                     .map(user -> new KnownAccount(user.account(), Optional.of(user.hash()), 0)));
   }
 
-  /** Returns whether this node knows the account, and X-Sending-Zone chooses its zones. */
-  public boolean trustsRouting(String account) {
-    return find(account).filter(Account::trustRouting).isPresent();
-  }
-
   /** Returns the account of a client that a trusted proxy has authenticated. */
   public Account account(String name) {
     return find(name).orElseGet(() -> new Account(name, false));
