@@ -64,8 +64,9 @@ final class ClaimScheduler implements ShardEvents {
   static final int QUANTUM = 32;
 
   /**
-   * Deliveries in one turn for each unit of weight, while tenants share a limited domain. Longer
-   * turns make shares inexact for minutes.
+   * Deliveries in one turn for each unit of weight, while several tenants wait and a node has
+   * limits. Longer turns make the shares of a limited domain inexact for minutes, also those on a
+   * node that has not limited it yet.
    */
   private static final int SHARED_QUANTUM = 4;
 
@@ -434,7 +435,7 @@ final class ClaimScheduler implements ShardEvents {
       Map<Integer, ClaimDeliveries.Builder> plans) {
     NodeClaims nodeClaims = to.getValue();
     int quantum =
-        group.scope().isPresent() && group.lanes().lines() > 1
+        group.lanes().lines() > 1 && !nodes.noLimits()
             ? Math.min(QUANTUM, SHARED_QUANTUM * rotation.weight(lane))
             : QUANTUM;
     int rows =
