@@ -326,10 +326,16 @@ final class DeliveryTable {
     }
   }
 
-  /** Queues a deferred delivery. Returns false if the delivery is not deferred. */
-  boolean requeueDue(DeliveryId delivery, Batch batch) {
+  /**
+   * Queues a deferred delivery. Returns false if the delivery is not deferred, or not due.
+   *
+   * @param dueMillis latest time of a due delivery; 0 for any
+   */
+  boolean requeueDue(DeliveryId delivery, long dueMillis, Batch batch) {
     Optional<StoredDelivery> row = find(delivery, batch);
-    if (row.isEmpty() || row.get().getState() != DeliveryState.DELIVERY_DEFERRED) {
+    if (row.isEmpty()
+        || row.get().getState() != DeliveryState.DELIVERY_DEFERRED
+        || (dueMillis > 0 && row.get().getNextMillis() > dueMillis)) {
       return false;
     }
     removeWaiting(delivery, row.get(), batch);

@@ -2,6 +2,7 @@ package io.mailraft.queue.shard;
 
 import com.google.common.collect.Lists;
 import io.mailraft.api.log.DeliveryRef;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.config.flow.Priority;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.shard.row.Lane;
@@ -38,12 +39,15 @@ final class DueSearch {
   /** Rows that one look ahead reads. */
   static final int AHEAD_ROWS_MAX = 50_000;
 
+  /** Time after which a look ahead returns to the rows that it has left out for lack of memory. */
+  static final long AGAIN_MILLIS = 30_000;
+
   private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** Writes deliveries to the log. */
   interface Requeuer {
     /** Queues at most {@link #BATCH_MAX} deliveries. Returns whether the record was applied. */
-    boolean requeue(List<DeliveryRef> due) throws InterruptedException;
+    boolean requeue(RequeueDue due) throws InterruptedException;
   }
 
   private record Turn(String tenant, Priority priority) implements Comparable<Turn> {
@@ -60,6 +64,7 @@ final class DueSearch {
   private final Requeuer requeuer;
   private byte[] oldest = ShardKeys.FIRST;
   private byte[] ahead = ShardKeys.FIRST;
+  private long againMillis;
   private long nextWarningNanos = System.nanoTime();
 
   DueSearch(RaftGroupHandle group, Counters counters, LaneMemory memory, Requeuer requeuer) {
@@ -74,20 +79,27 @@ final class DueSearch {
    * more at once.
    */
   boolean requeueSome(long nowMillis) throws InterruptedException {
-    byte[] end = ShardKeys.millis(nowMillis + 1);
     if (!memory.hasRoomForDue()) {
       warn();
-      return lookAhead(end);
+      boolean more = lookAhead(nowMillis);
+      if (more) {
+        againMillis = nowMillis + AGAIN_MILLIS;
+      } else if (nowMillis >= againMillis) {
+        againMillis = nowMillis + AGAIN_MILLIS;
+        ahead = ShardKeys.FIRST;
+      }
+      return more;
     }
-    boolean more = requeueOldest(end);
+    boolean more = requeueOldest(nowMillis);
     if (more) {
-      var _ = lookAhead(end);
+      var _ = lookAhead(nowMillis);
     }
     return more;
   }
 
   /** Returns whether a full batch was queued. */
-  private boolean requeueOldest(byte[] end) throws InterruptedException {
+  private boolean requeueOldest(long nowMillis) throws InterruptedException {
+    byte[] end = ShardKeys.millis(nowMillis + 1);
     byte[] stamp = ShardKeys.millis(group.applied().stampMillis());
     List<DeliveryRef> due = new ArrayList<>();
     byte[][] next = {end};
@@ -104,7 +116,7 @@ final class DueSearch {
               }
               return due.size() < BATCH_MAX;
             });
-    if (!due.isEmpty() && !requeuer.requeue(due)) {
+    if (!due.isEmpty() && !requeue(due, nowMillis)) {
       return false;
     }
     oldest = Arrays.compareUnsigned(next[0], stamp) < 0 ? next[0] : stamp;
@@ -115,7 +127,8 @@ final class DueSearch {
    * Rows that it leaves out are found by the first cursor. Returns whether there are rows left to
    * read.
    */
-  private boolean lookAhead(byte[] end) throws InterruptedException {
+  private boolean lookAhead(long nowMillis) throws InterruptedException {
+    byte[] end = ShardKeys.millis(nowMillis + 1);
     Predicate<Lane> fits = memory.roomForDue();
     List<DeliveryRef> due = new ArrayList<>();
     Map<Turn, Integer> taken = new HashMap<>();
@@ -140,12 +153,17 @@ final class DueSearch {
               return rows[0] < AHEAD_ROWS_MAX;
             });
     for (List<DeliveryRef> batch : Lists.partition(due, BATCH_MAX)) {
-      if (!requeuer.requeue(batch)) {
+      if (!requeue(batch, nowMillis)) {
         return false;
       }
     }
     ahead = next[0];
     return rows[0] == AHEAD_ROWS_MAX;
+  }
+
+  private boolean requeue(List<DeliveryRef> due, long nowMillis) throws InterruptedException {
+    return requeuer.requeue(
+        RequeueDue.newBuilder().addAllDeliveries(due).setDueMillis(nowMillis).build());
   }
 
   private void warn() {

@@ -417,10 +417,8 @@ final class ShardLeader implements AutoCloseable {
     }
   }
 
-  private boolean proposeDue(List<DeliveryRef> deliveries) throws InterruptedException {
-    return await(
-            Record.newBuilder().setRequeue(RequeueDue.newBuilder().addAllDeliveries(deliveries)))
-        .isPresent();
+  private boolean proposeDue(RequeueDue due) throws InterruptedException {
+    return await(Record.newBuilder().setRequeue(due)).isPresent();
   }
 
   /**

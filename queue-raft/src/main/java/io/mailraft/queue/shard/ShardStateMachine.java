@@ -310,7 +310,8 @@ final class ShardStateMachine implements ReplicatedState {
       case REQUEUE -> {
         int requeued = 0;
         for (DeliveryRef ref : record.getRequeue().getDeliveriesList()) {
-          requeued += deliveries.requeueDue(idOf(ref), batch) ? 1 : 0;
+          requeued +=
+              deliveries.requeueDue(idOf(ref), record.getRequeue().getDueMillis(), batch) ? 1 : 0;
         }
         yield new ApplyResult.Accepted(at.index(), requeued);
       }

@@ -37,13 +37,11 @@ class DueSearchTest {
     group.close();
   }
 
-  private boolean requeue(List<DeliveryRef> due) {
+  private boolean requeue(RequeueDue record) {
+    List<DeliveryRef> due = record.getDeliveriesList();
     assertThat(due).hasSizeBetween(1, DueSearch.BATCH_MAX);
     if (!logFails) {
-      group
-          .propose(
-              Record.newBuilder().setRequeue(RequeueDue.newBuilder().addAllDeliveries(due)).build())
-          .join();
+      group.propose(Record.newBuilder().setRequeue(record).build()).join();
       due.forEach(ref -> requeued.add(ref.getDomain()));
     }
     return !logFails;
@@ -111,6 +109,38 @@ class DueSearchTest {
     bytesMax.set(Long.MAX_VALUE);
     requeueAll(NINE + 1);
     assertThat(requeued).hasSize(5501).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void i15_due_mail_that_found_no_room_does_not_wait_for_the_end_of_a_campaign() throws Exception {
+    bytesMax.set(1_000_000);
+    schedule("campaign", 5000, NINE, i -> "d" + i + ".example");
+    requeueAll(NINE);
+    long used = counters.bytes();
+    bytesMax.set(used);
+    schedule("shop", 1, NINE + 1, _ -> "shop.example");
+    requeueAll(NINE + 1);
+    requeueAll(NINE + 2);
+    assertThat(requeued).doesNotContain("shop.example");
+
+    bytesMax.set(used / 4 * 5);
+    requeueAll(NINE + DueSearch.AGAIN_MILLIS + 2);
+    requeueAll(NINE + DueSearch.AGAIN_MILLIS + 3);
+    assertThat(requeued).contains("shop.example").hasSizeLessThan(2000);
+  }
+
+  @Test
+  void a_delivery_with_a_later_time_than_the_search_stays_deferred() throws Exception {
+    schedule("shop", 1, NINE, _ -> "shop.example");
+    DueSearch late =
+        new DueSearch(
+            group,
+            counters,
+            new LaneMemory(counters, bytesMax::get),
+            due -> requeue(due.toBuilder().setDueMillis(NINE - 1).build()));
+    assertThat(late.requeueSome(NINE)).isFalse();
+    assertThat(requeued).hasSize(1);
+    assertThat(group.rows(ShardKeys.DUE)).isEqualTo(1);
   }
 
   @Test
