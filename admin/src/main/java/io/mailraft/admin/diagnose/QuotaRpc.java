@@ -8,6 +8,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.QuotaUsage;
+import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.security.account.Account;
 import java.time.InstantSource;
 import java.util.List;
@@ -56,7 +57,12 @@ public final class QuotaRpc {
     List<QuotaUsage> usages =
         name.isEmpty()
             ? QuotaUsage.all(table, quotas, now, USAGES_MAX + 1)
-            : QuotaUsage.of(table, quotas, name, ids.getOrDefault(Quotas.account(name), name), now);
+            : QuotaUsage.of(
+                table,
+                quotas,
+                name,
+                ids.getOrDefault(Quotas.account(name), MessageOwner.unverified(name)),
+                now);
     QuotaResponse.Builder response =
         QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);
     usages.stream()
@@ -79,6 +85,13 @@ public final class QuotaRpc {
    * The counter of a removed account keeps its id, so that it is not taken for that of a later one.
    */
   private static String shownName(QuotaCounter counter, Map<String, String> ids) {
-    return counter.key().equals(ids.get(counter.owner())) ? counter.owner() : counter.key();
+    String id = ids.get(counter.owner());
+    if (counter.scope() != QuotaCounter.Scope.ACCOUNT || counter.key().equals(id)) {
+      return counter.owner();
+    }
+    if (counter.key().indexOf(':') > 0) {
+      return counter.key();
+    }
+    return id == null ? counter.owner() : counter.owner() + " (other user)";
   }
 }

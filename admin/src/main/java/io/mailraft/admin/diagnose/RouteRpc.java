@@ -85,7 +85,17 @@ public final class RouteRpc {
     RouteResponse.Builder response =
         RouteResponse.newBuilder().setListener(listener.name()).setTrusted(trusted);
     for (String recipient : request.getRecipientsList()) {
-      response.addRoutes(route(recipient, routing.decide(recipient, domain(recipient))));
+      ZoneDecision decision = routing.decide(recipient, domain(recipient));
+      if (!account.limits().allowsZone(decision.zone())) {
+        throw new IllegalArgumentException(
+            "the message would be refused, because the account "
+                + account.name()
+                + " cannot use the zone "
+                + decision.zone()
+                + " of "
+                + recipient);
+      }
+      response.addRoutes(route(recipient, decision));
     }
     return response.build();
   }

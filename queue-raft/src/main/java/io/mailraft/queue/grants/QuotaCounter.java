@@ -2,7 +2,6 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.config.quota.Quota;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.model.MessageOwner;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -106,13 +105,16 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
    * An account of the cluster is counted by its id, so that a later one with its name starts at 0.
    */
   private static String accountKey(String user) {
-    return user.indexOf(':') > 0
-        ? user
-        : Quotas.account(MessageOwner.userName(user)).replace(':', '_');
+    if (user.indexOf(':') > 0) {
+      return user;
+    }
+    String name = Quotas.account(MessageOwner.userName(user));
+    // The name that a client gives for its user must not be taken for an id.
+    return name.contains(":") ? MessageOwner.unverified(name) : name;
   }
 
   private static String accountName(String key) {
-    return Quotas.account(AccountIds.name(key));
+    return Quotas.account(MessageOwner.userName(key));
   }
 
   /** Returns the name of the account, or the domain or pattern, as the cluster document has it. */

@@ -3,6 +3,7 @@ package io.mailraft.queue.grants;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.grants.QuotaTable.Row;
+import io.mailraft.queue.model.MessageOwner;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -23,19 +24,26 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
    * Returns the quotas of an account or sender domain, including unused ones.
    *
    * @param name the domain, not normalised
-   * @param accountId id of the account with this name
+   * @param user id of the account with this name, or the name in the form of {@link MessageOwner}
    */
   public static List<QuotaUsage> of(
-      QuotaTable table, Quotas quotas, String name, String accountId, long millis) {
+      QuotaTable table, Quotas quotas, String name, String user, long millis) {
     Optional<String> domain =
         name.startsWith(SUBDOMAINS)
             ? DomainName.of(name.substring(SUBDOMAINS.length())).map(SUBDOMAINS::concat)
             : DomainName.of(name);
     return Stream.concat(
             Stream.concat(
-                QuotaCounter.of(quotas, accountId, Set.of()).stream(),
-                QuotaCounter.ofHighPriority(quotas, accountId).stream()
-                    .filter(counter -> table.row(counter.name()).isPresent())),
+                    QuotaCounter.of(quotas, user, Set.of()).stream(),
+                    // The name can also be the id of a removed account, or belong to a user of a
+                    // trusted client.
+                    Stream.of(
+                            QuotaCounter.ofHighPriority(quotas, user),
+                            QuotaCounter.of(quotas, name, Set.of()),
+                            QuotaCounter.of(quotas, MessageOwner.unverified(name), Set.of()))
+                        .flatMap(Set::stream)
+                        .filter(counter -> table.row(counter.name()).isPresent()))
+                .distinct(),
             QuotaCounter.of(quotas, "", domain.map(Set::of).orElse(Set.of())).stream())
         .flatMap(counter -> usage(table, quotas, counter, millis).stream())
         .toList();

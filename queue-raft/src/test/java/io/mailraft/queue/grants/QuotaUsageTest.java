@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.queue.model.MessageOwner;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -13,7 +14,7 @@ final class QuotaUsageTest {
 
   private static List<String> counters(String yaml, String name) throws ConfigException {
     Quotas quotas = ClusterDocumentYaml.parse(yaml, "test").quotas();
-    return QuotaUsage.of(new QuotaTable(), quotas, name, name, 0).stream()
+    return QuotaUsage.of(new QuotaTable(), quotas, name, MessageOwner.unverified(name), 0).stream()
         .map(usage -> usage.counter().name())
         .toList();
   }
@@ -37,6 +38,14 @@ final class QuotaUsageTest {
         .containsExactly("domain:*.example.com messages/hour");
     assertThat(counters(yaml, "a.example.com"))
         .containsExactly("domain:*.example.com messages/hour");
+  }
+
+  @Test
+  void a_user_with_a_colon_has_its_quota_and_is_not_taken_for_the_id_of_an_account()
+      throws ConfigException {
+    String yaml =
+        "quotas: { accounts: { 'shop:42': { messages: 5/hour }, shop: { messages: 5/day } } }";
+    assertThat(counters(yaml, "Shop:42")).containsExactly("account::shop:42 messages/hour");
   }
 
   @Test
