@@ -153,6 +153,10 @@ receivers:
   void waiting_mail_has_an_estimate_until_an_operation_lets_it_go_first() throws Exception {
     String id =
         provider.send("campaign", "last@slow.example", ", 'priority': 'high', 'tags': ['sale']");
+    Await.until(
+        RelayNode.TIMEOUT,
+        "the pace is known",
+        () -> provider.delivery("campaign", id).has("estimated"));
     JsonNode own = provider.delivery("campaign", id);
     assertThat(own.get("priority").asText())
         .as("the field of Nodemailer has no effect")
@@ -269,6 +273,9 @@ receivers:
     assertThat(zoneByRouteCommand("bank")).isEqualTo("private");
     assertThat(zoneByRouteCommand("login", "X-Sending-Zone: private", "X-Pool: private"))
         .isEqualTo("default");
+    provider.set(account("narrow").addZones("private"));
+    assertThatThrownBy(() -> zoneByRouteCommand("narrow"))
+        .hasMessageContaining("the account narrow cannot use the zone default");
     assertThatThrownBy(() -> provider.set(account("typo").setOwnZone("privat")))
         .hasMessageContaining("has no zone privat");
   }

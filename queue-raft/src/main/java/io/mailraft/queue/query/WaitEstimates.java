@@ -39,8 +39,7 @@ public final class WaitEstimates {
    * Estimate for one delivery.
    *
    * @param ahead deliveries of all accounts to the same domain that go first
-   * @param time time of the attempt; empty if the domain has had no attempt since its mail began to
-   *     wait
+   * @param time time of the attempt; empty if the pace of the domain is not known yet
    */
   public record Estimate(long ahead, Optional<Instant> time) {}
 

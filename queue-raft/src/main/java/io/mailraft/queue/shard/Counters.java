@@ -111,7 +111,7 @@ final class Counters {
     }
     Pace pace =
         paces
-            .getOrDefault(lane, new Pace(stampMillis, 0))
+            .getOrDefault(lane, Pace.start(stampMillis))
             .plus(attempts.getOrDefault(lane, 0), stampMillis);
     paces.put(lane, pace);
     return pace;

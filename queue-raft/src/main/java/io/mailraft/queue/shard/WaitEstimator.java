@@ -41,8 +41,7 @@ public final class WaitEstimator {
    * Estimate for one delivery.
    *
    * @param ahead deliveries to the same domain that go first
-   * @param time time until the attempt; empty if the domain has had no attempt since its mail began
-   *     to wait
+   * @param time time until the attempt; empty if the pace of the domain is not known yet
    */
   public record Estimate(long ahead, Optional<Duration> time) {}
 

@@ -12,11 +12,21 @@ public record Pace(long sinceMillis, long attempts) {
   /** Fewer attempts are not halved, because the rounding would change a low rate. */
   private static final long HALVED_MIN = 20;
 
-  /** Shorter times would mostly measure the burst of a throttle. */
+  /** The first attempts use the burst of a throttle, and say nothing about its rate. */
+  private static final long BURST_MILLIS = 3_000;
+
   private static final long MEASURED_MIN_MILLIS = 2_000;
+
+  /** Returns the pace of a lane whose deliveries begin to wait. */
+  public static Pace start(long nowMillis) {
+    return new Pace(nowMillis + BURST_MILLIS, 0);
+  }
 
   /** Returns the pace after further attempts. */
   public Pace plus(long more, long nowMillis) {
+    if (nowMillis < sinceMillis) {
+      return this;
+    }
     long total = attempts + more;
     long measured = nowMillis - sinceMillis;
     return measured > MEASURED_MAX_MILLIS && total >= HALVED_MIN
@@ -24,8 +34,9 @@ public record Pace(long sinceMillis, long attempts) {
         : new Pace(sinceMillis, total);
   }
 
-  /** Returns the attempts per second. */
+  /** Returns the attempts per second; 0 in the first seconds. */
   public double perSecond(long nowMillis) {
-    return attempts * 1000.0 / Math.max(MEASURED_MIN_MILLIS, nowMillis - sinceMillis);
+    long measured = nowMillis - sinceMillis;
+    return measured < MEASURED_MIN_MILLIS ? 0 : attempts * 1000.0 / measured;
   }
 }
