@@ -17,6 +17,7 @@ import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -73,6 +75,7 @@ class ConsoleTest {
     String settings =
         """
         dns: { servers: ["127.0.0.1:%d"] }
+        receivers: { limited.example: { rate: 20/minute } }
         webhooks:
           endpoints:
             shop: { url: "https://shop.example.com/mail-events", secret: shop-webhook }
@@ -262,6 +265,82 @@ class ConsoleTest {
     page.keyboard().press("Enter");
     assertThat(page.locator(".timeline")).containsText("sent by mistake");
     assertThat(page.locator(".waiting")).hasCount(0);
+  }
+
+  @Test
+  void a_campaign_shows_its_end_and_its_place_in_the_queue_and_gets_another_priority()
+      throws Exception {
+    for (int n = 0; n < 5; n++) {
+      sendCampaign(50);
+    }
+    String id = sendCampaign(1);
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the campaign has an end",
+        () -> {
+          try {
+            return http.get("/v1/estimate?tag=autumn").body().contains("estimatedEnd");
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+    console.show("deliveries?tag=autumn");
+    assertThat(page.locator("main"))
+        .containsText("Estimated end of the queued mail with the tag autumn");
+    console.savePicture("campaign");
+    console.button("Prioritize").click();
+    page.getByLabel("New priority").selectOption("high");
+    page.getByLabel("Reason").fill("ends today");
+    console.savePicture("prioritize");
+    runOperation();
+
+    console.show("messages/" + id);
+    assertThat(page.locator(".timeline")).containsText("Priority changed to high");
+    assertThat(page.locator(".waiting")).containsText("Priority high. Deliveries ahead");
+    assertThat(console.defects()).isEmpty();
+    console.savePicture("turn");
+
+    // Other tests expect a short queue.
+    console.show("deliveries?tag=autumn");
+    console.button("Cancel").click();
+    page.getByLabel("Reason").fill("too late");
+    runOperation();
+  }
+
+  /** Sends a message with the tag autumn to a limited domain, and returns its id. */
+  private String sendCampaign(int recipients) throws Exception {
+    List<String> to =
+        IntStream.range(0, recipients).mapToObj(n -> "'r" + n + "@limited.example'").toList();
+    String body =
+        "{'from': 'shop@example.com', 'to': %s, 'text': 'Hello', 'tags': ['autumn']}"
+            .formatted(to)
+            .replace('\'', '"');
+    return http.post("/v1/messages", HttpCalls.JSON, body.getBytes(StandardCharsets.UTF_8))
+        .text("id");
+  }
+
+  private void runOperation() {
+    console.button("Preview").click();
+    page.locator("dialog button.primary", new Page.LocatorOptions().setHasText("deliveries"))
+        .click();
+    assertThat(page.locator("dialog")).containsText("done");
+    page.keyboard().press("Escape");
+  }
+
+  @Test
+  void the_form_of_an_account_keeps_its_weight_and_priority() {
+    console.show("settings/accounts");
+    console.button("New account").click();
+    page.getByLabel("Name").fill("codes");
+    page.getByLabel("Weight").fill("3");
+    page.getByLabel("Default priority").selectOption("high");
+    console.savePicture("account");
+    console.button("Save").click();
+    Locator row = page.locator("tbody tr", new Page.LocatorOptions().setHasText("codes"));
+    row.getByText("Edit").click();
+    assertThat(page.getByLabel("Weight")).hasValue("3");
+    assertThat(page.getByLabel("Default priority")).hasValue("high");
+    page.keyboard().press("Escape");
   }
 
   @Test
