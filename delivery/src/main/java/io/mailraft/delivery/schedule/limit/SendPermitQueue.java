@@ -25,10 +25,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The queue starts closed if no permit is available. While it is closed, no site takes permits,
  * opens a connection or polls. The number of sites that are called at the same time adapts to the
- * permits: it grows by one for each site that got all that it requested, and is halved, once until
- * the queue opens again, if a site did not. So permits are not lost while a site opens a
- * connection, and ten thousand sites do not open connections for one permit. If a called site takes
- * no permits within {@link #CALL_NANOS}, the next one is called.
+ * permits: it grows by one for each site that has left permits or has needed a new connection, and
+ * is halved, once until the queue opens again, if a site did not get all that it requested. So
+ * permits are not lost while a site opens a connection, ten thousand sites do not open connections
+ * for one permit, and sites with connections do not race for it (I15). If a called site takes no
+ * permits within {@link #CALL_NANOS}, the next one is called.
  */
 public final class SendPermitQueue {
   private static final Logger LOG = LoggerFactory.getLogger(SendPermitQueue.class);
@@ -174,10 +175,11 @@ public final class SendPermitQueue {
       closed = true;
       halve();
     } else {
-      if (wasCalled) {
+      boolean left = ready();
+      if (wasCalled && (left || fresh)) {
         calledMax = Math.min(CALLED_MAX, calledMax + 1);
       }
-      if (ready()) {
+      if (left) {
         callNext();
       }
     }
