@@ -376,15 +376,14 @@ class SelfServiceTest {
         "/v1/keys/" + call(full, 200, "GET", "/v1/keys", "").at("/keys/0/id").asText();
     Instant until = Instant.now().plus(Duration.ofDays(1)).truncatedTo(ChronoUnit.SECONDS);
     var _ = call(full, 403, "POST", "/v1/keys", "{'roles': ['admin']}");
-    var _ = call(full, 403, "POST", "/v1/keys", "{'priority': 'high'}");
+    String urgent = call(full, 201, "POST", "/v1/keys", "{'priority': 'high'}").get("id").asText();
+    var _ = call(full, 200, "DELETE", "/v1/keys/" + urgent, "");
     JsonNode created =
         call(full, 201, "POST", "/v1/keys", "{'priority': 'low', 'until': '" + until + "'}");
     String weak = created.get("secret").asText();
     for (String stronger :
-        List.of(
-            "{'roles': ['send', 'read']}",
-            "{'priority': 'normal'}",
-            "{'until': '" + until.plusSeconds(1) + "'}")) {
+        List.of("{'roles': ['send', 'read']}", "{'until': '" + until.plusSeconds(1) + "'}")) {
+
       var _ = call(weak, 403, "POST", "/v1/keys", stronger);
       var _ = call(weak, 403, "PATCH", "/v1/keys/" + created.get("id").asText(), stronger);
     }

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * API keys of an account, as the account itself manages them. No call gives the caller more rights,
- * a later expiry or a higher priority than its login has. Thread-safe.
+ * API keys of an account, as the account itself manages them. No call gives the caller more rights
+ * or a later expiry than its login has. Thread-safe.
  */
 public final class OwnKeys {
   private final AccountStore store;
@@ -188,15 +188,6 @@ public final class OwnKeys {
                 + " a later expiry than the key of this request, "
                 + Instant.ofEpochMilli(key.getUntilMillis()));
       }
-      if (priority(other).compareTo(priority(key)) < 0) {
-        throw new AccountException(
-            Reason.FORBIDDEN,
-            subject + " a higher priority than the login of this request, " + priority(key).text());
-      }
-    }
-
-    private Priority priority(KeyInfo of) {
-      return SendingPolicy.of(account).withPriority(of.getPriority()).priority();
     }
   }
 }
