@@ -1,6 +1,7 @@
 package io.mailraft.feedback.webhook;
 
 import com.google.common.base.CharMatcher;
+import com.google.common.net.InetAddresses;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
@@ -152,7 +153,8 @@ public final class EndpointAddresses {
   private static List<InetAddress> withoutDns(String host) throws IOException {
     if (host.startsWith("[") || CharMatcher.anyOf("0123456789.").matchesAllOf(host)) {
       try {
-        return List.of(InetAddress.ofLiteral(host.replace("[", "").replace("]", "")));
+        // Unlike the JDK, Guava refuses forms like 0177.0.0.1, which the HTTP client cannot use.
+        return List.of(InetAddresses.forUriString(host));
       } catch (IllegalArgumentException e) {
         throw new IOException("host " + host + " is not a valid address", e);
       }

@@ -10,6 +10,7 @@ import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.DnsResolver;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -57,6 +58,18 @@ final class EndpointAddressesTest {
 
   @Test
   void the_endpoint_of_an_account_cannot_lead_into_a_refused_network() throws Exception {
+    assertThat(find("172.32.0.1", List.of())).hasSize(1);
+    assertThatThrownBy(() -> find("172.32.0.1", List.of(Cidr.parse("172.32.0.0/24"))))
+        .hasMessageContaining("no public address");
+  }
+
+  @Test
+  void an_address_with_leading_zeros_is_an_error_of_the_endpoint() throws Exception {
+    assertThat(find("[2606:4700::1]", List.of())).hasSize(1);
+    assertThatThrownBy(() -> find("0172.32.0.1", List.of())).isInstanceOf(IOException.class);
+  }
+
+  private static List<InetAddress> find(String host, List<Cidr> refused) throws Exception {
     // No connection is opened, and an address needs no lookup.
     DnsResolver dns =
         new DnsResolver(
@@ -65,7 +78,7 @@ final class EndpointAddressesTest {
     WebhookConfig endpoint =
         new WebhookConfig(
             "shop",
-            URI.create("http://172.32.0.1/"),
+            URI.create("http://" + host + "/"),
             List.of(),
             WebhookConfig.Format.STANDARD,
             EventFilter.ALL,
@@ -77,9 +90,6 @@ final class EndpointAddressesTest {
             List.of(),
             Optional.of(new WebhookConfig.Owner("shop", Duration.ofDays(1), 0, 0)));
 
-    assertThat(new EndpointAddresses(dns, List.of()).find(endpoint)).hasSize(1);
-    assertThatThrownBy(
-            () -> new EndpointAddresses(dns, List.of(Cidr.parse("172.32.0.0/24"))).find(endpoint))
-        .hasMessageContaining("no public address");
+    return new EndpointAddresses(dns, refused).find(endpoint);
   }
 }

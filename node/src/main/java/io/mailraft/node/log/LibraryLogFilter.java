@@ -56,6 +56,11 @@ final class LibraryLogFilter extends Filter<ILoggingEvent> {
   /** Response of a webhook endpoint that is not valid HTTP. The node reports the failed request. */
   private static final String INVALID_RESPONSE = ARMERIA + "common.ProtocolViolationException";
 
+  /** Bodies that are too large or too slow. The client gets 413 or 408, and anybody can be one. */
+  private static final Set<String> BAD_REQUESTS =
+      Set.of(
+          ARMERIA + "common.ContentTooLargeException", ARMERIA + "server.RequestTimeoutException");
+
   /** A command that has stopped waiting for its answer. */
   private static final String CANCELLED = "CANCELLED";
 
@@ -72,7 +77,9 @@ final class LibraryLogFilter extends Filter<ILoggingEvent> {
     IThrowableProxy thrown = event.getThrowableProxy();
     if (logger.equals(UNLOGGED)) {
       String message = thrown == null ? "" : String.valueOf(thrown.getMessage());
-      return message.startsWith(CANCELLED) || message.equals(STREAM_CANCELLED);
+      return message.startsWith(CANCELLED)
+          || message.equals(STREAM_CANCELLED)
+          || (thrown != null && BAD_REQUESTS.contains(thrown.getClassName()));
     }
     if (logger.startsWith(ARMERIA)) {
       return logger.endsWith(HTTP2_CONNECTIONS)

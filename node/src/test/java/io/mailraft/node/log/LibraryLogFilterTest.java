@@ -6,7 +6,9 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.spi.FilterReply;
+import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.ProtocolViolationException;
+import com.linecorp.armeria.server.RequestTimeoutException;
 import io.grpc.Status;
 import java.io.IOException;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
@@ -97,6 +99,10 @@ class LibraryLogFilterTest {
     assertThat(
             filtered(
                 unlogged, Level.WARN, "x", new IOException("received a RST_STREAM frame: CANCEL")))
+        .isEqualTo(FilterReply.DENY);
+    assertThat(filtered(unlogged, Level.WARN, "x", ContentTooLargeException.get()))
+        .isEqualTo(FilterReply.DENY);
+    assertThat(filtered(unlogged, Level.WARN, "x", RequestTimeoutException.get()))
         .isEqualTo(FilterReply.DENY);
     assertThat(filtered(unlogged, Level.WARN, "x", Status.INTERNAL.asRuntimeException()))
         .isEqualTo(FilterReply.NEUTRAL);
