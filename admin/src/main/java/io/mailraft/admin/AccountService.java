@@ -94,6 +94,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         observer,
         () -> {
           checkOwnZone(request.getAccount().getOwnZone());
+          checkReturnPathDomain(request.getAccount().getReturnPathDomain());
           checkNotSuspended(request.getAccount().getName());
           return accounts.set(request.getAccount(), request.getPassword(), request.getCreate());
         });
@@ -109,6 +110,15 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
               + " is suspended; choose another one, or cancel its mail and run \"mailraft resume --account "
               + name
               + "\"");
+    }
+  }
+
+  private void checkReturnPathDomain(String domain) {
+    if (!domain.isEmpty() && document.get().flatMap(current -> current.reports()).isEmpty()) {
+      throw new IllegalArgumentException(
+          "the return path domain "
+              + domain
+              + " needs the section reports in the cluster document; add it first with \"mailraft config apply\", or remove the domain with --return-path-domain ''");
     }
   }
 

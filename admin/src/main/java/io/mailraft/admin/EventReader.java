@@ -21,6 +21,7 @@ import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.policy.json.Json;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.EventPage;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageSummary;
@@ -198,11 +199,19 @@ final class EventReader {
     }
     if (what.getKind() == EventKind.EVENT_ACCEPTED) {
       Envelope envelope = event.message().envelope();
-      return "from <" + envelope.getSender() + "> " + envelope.getSubject();
+      return "from <"
+          + envelope.getSender()
+          + "> "
+          + envelope.getSubject()
+          + (envelope.getNotesCount() == 0
+              ? ""
+              : " (" + String.join("; ", envelope.getNotesList()) + ")");
     }
-    return what.getOperation().isEmpty()
-        ? what.getReply()
-        : what.getReply() + " (" + what.getOperation() + ")";
+    String text =
+        what.getKind() == EventKind.EVENT_PRIORITIZED
+            ? "now " + Flows.priority(what.getPriority()).text() + ", " + what.getReply()
+            : what.getReply();
+    return what.getOperation().isEmpty() ? text : text + " (" + what.getOperation() + ")";
   }
 
   /** Returns what an event of the cluster concerns, and its reason. */

@@ -1,7 +1,9 @@
 package io.mailraft.ops.account;
 
+import com.google.common.primitives.Ints;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.Role;
+import io.mailraft.config.flow.FairQueue;
 import io.mailraft.config.flow.Priority;
 import io.mailraft.config.value.Durations;
 import java.time.Instant;
@@ -90,6 +92,7 @@ final class AccountOptions {
 
   @Option(
       names = "--weight",
+      converter = WeightConverter.class,
       paramLabel = "N",
       description =
           "Its part of the sends if accounts compete, 1 (default) to 1000. Weight 3 gets three times the sends of weight 1.")
@@ -153,6 +156,18 @@ final class AccountOptions {
 
   private static List<String> withoutEmpty(List<String> given) {
     return given.stream().filter(text -> !text.isEmpty()).toList();
+  }
+
+  /** Parser of a weight. A node would take 0 for the default. */
+  static final class WeightConverter implements ITypeConverter<Integer> {
+    @Override
+    public Integer convert(String text) {
+      Integer weight = Ints.tryParse(text);
+      if (weight == null || weight < 1 || weight > FairQueue.WEIGHT_MAX) {
+        throw new TypeConversionException("expected 1 to " + FairQueue.WEIGHT_MAX);
+      }
+      return weight;
+    }
   }
 
   /** Parser of a time like {@code 90d}. */

@@ -134,7 +134,7 @@ public final class WebhookCommand extends AdminCommand {
           out.println(
               response.getChanged()
                   ? "The request is being repeated; mailraft webhook list shows the result."
-                  : "Nothing to do: the last request succeeded.");
+                  : "Nothing to do: the last request succeeded. \"mailraft webhook replay\" sends earlier events again.");
         });
     return 0;
   }
