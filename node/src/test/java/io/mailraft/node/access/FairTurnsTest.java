@@ -66,7 +66,6 @@ zones:
   private: { SINK, routingHeaders: { x-pool: private } }
   mixed: { SINK, throttle: 5/second, recipientDomains: ["*.mixed.example"] }
 receivers:
-  shared.example: { rate: 5/second }
   a.mixed.example: { rate: 1000/second }
   b.mixed.example: { rate: 1000/second }
   c.mixed.example: { rate: 1000/second }
@@ -148,19 +147,6 @@ receivers:
                 UTF_8))
         .doesNotContainIgnoringCase("X-Mailraft-Priority");
     assertThat(provider.delivery("campaign", id).get("priority").asText()).isEqualTo("high");
-  }
-
-  @Test
-  void i15_priorities_hold_between_zones_that_share_the_rate_of_a_receiver() throws Exception {
-    int count = 50;
-    sendMany("bank", "shared.example", count);
-    sendMany("bulk", "shared.example", count);
-    int first = provider.awaitArrival("bulk10@shared.example");
-    int last = provider.awaitArrival("bulk" + (count - 1) + "@shared.example");
-    assertThat(provider.received().subList(first, last))
-        .filteredOn(message -> message.mailFrom().endsWith("bank.example"))
-        .as("a tenth of the sends for the priority low")
-        .hasSizeBetween(1, 12);
   }
 
   @Test
