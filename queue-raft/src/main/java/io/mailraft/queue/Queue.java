@@ -17,6 +17,7 @@ import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.claim.ClaimReceiver;
 import io.mailraft.queue.claim.ClaimReceivers;
@@ -36,7 +37,6 @@ import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -462,7 +462,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   @Override
   public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
       throws QueueException {
-    checkAccount(MessageOwner.userName(account));
+    checkAccount(AccountIds.userName(account));
     return quotaClient.take(account, senderDomains, recipients);
   }
 

@@ -4,11 +4,11 @@ import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaResponse;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.QuotaUsage;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.security.account.Account;
 import java.time.InstantSource;
 import java.util.List;
@@ -61,7 +61,7 @@ public final class QuotaRpc {
                 table,
                 quotas,
                 name,
-                ids.getOrDefault(Quotas.account(name), MessageOwner.unverified(name)),
+                ids.getOrDefault(Quotas.account(name), AccountIds.unverified(name)),
                 now);
     QuotaResponse.Builder response =
         QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);

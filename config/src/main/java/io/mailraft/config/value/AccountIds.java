@@ -9,7 +9,30 @@ package io.mailraft.config.value;
  * No name has a colon.
  */
 public final class AccountIds {
+  /** Marks the name that a trusted client gave for its own user. No id begins with it. */
+  private static final String UNVERIFIED = ":";
+
   private AccountIds() {}
+
+  /**
+   * Returns what stands in the place of an id for a user whom a client named without
+   * authentication.
+   *
+   * @param name may be empty
+   */
+  public static String unverified(String name) {
+    return name.isEmpty() ? "" : UNVERIFIED + name;
+  }
+
+  /** Returns whether a text is a result of {@link #unverified}, and not empty. */
+  public static boolean isUnverified(String user) {
+    return user.startsWith(UNVERIFIED);
+  }
+
+  /** Returns the name in an id, or in a result of {@link #unverified}. */
+  public static String userName(String user) {
+    return isUnverified(user) ? user.substring(UNVERIFIED.length()) : name(user);
+  }
 
   /** Returns the id of an account of the cluster. */
   public static String of(String name, String random) {

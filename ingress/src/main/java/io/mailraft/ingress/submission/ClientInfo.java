@@ -1,11 +1,11 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.plugin.Client;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
-import io.mailraft.queue.model.MessageOwner;
 import java.net.InetAddress;
 
 /**
@@ -50,12 +50,12 @@ public record ClientInfo(
    */
   public MessageLog.Refused refused(String listener, String sender, int recipients, String reply) {
     return new MessageLog.Refused(
-        listener, protocol, originText(), MessageOwner.userName(user), sender, recipients, reply);
+        listener, protocol, originText(), AccountIds.userName(user), sender, recipients, reply);
   }
 
   /** Returns the client in the form for plugins. */
   public Client forHooks(String listener) {
-    return new Client(listener, origin, protocol, helo, MessageOwner.userName(user), tls);
+    return new Client(listener, origin, protocol, helo, AccountIds.userName(user), tls);
   }
 
   /**

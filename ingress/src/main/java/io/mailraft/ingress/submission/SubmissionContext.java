@@ -2,10 +2,10 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.submit.MessageSubmission;
 import java.time.InstantSource;
@@ -79,7 +79,7 @@ public final class SubmissionContext {
    * @throws QueueException with the reason {@code SUSPENDED} if the client's account is suspended
    */
   public void checkAccount(ClientInfo client) throws QueueException {
-    path.uploads().checkAccount(MessageOwner.userName(client.user()));
+    path.uploads().checkAccount(AccountIds.userName(client.user()));
   }
 
   /**

@@ -2,7 +2,7 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.config.quota.Quota;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.config.value.AccountIds;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Locale;
@@ -82,7 +82,7 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   /**
    * Returns the counters to which a message is charged.
    *
-   * @param account user of the client in the form of {@link MessageOwner}; empty if none, in which
+   * @param account user of the client in the form of {@link AccountIds}; empty if none, in which
    *     case no account quota applies
    */
   public static Set<QuotaCounter> of(Quotas quotas, String account, Set<String> senderDomains) {
@@ -108,13 +108,13 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
     if (user.indexOf(':') > 0) {
       return user;
     }
-    String name = Quotas.account(MessageOwner.userName(user));
+    String name = Quotas.account(AccountIds.userName(user));
     // The name that a client gives for its user must not be taken for an id.
-    return name.contains(":") ? MessageOwner.unverified(name) : name;
+    return name.contains(":") ? AccountIds.unverified(name) : name;
   }
 
   private static String accountName(String key) {
-    return Quotas.account(MessageOwner.userName(key));
+    return Quotas.account(AccountIds.userName(key));
   }
 
   /** Returns the name of the account, or the domain or pattern, as the cluster document has it. */

@@ -1,9 +1,9 @@
 package io.mailraft.queue.grants;
 
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.grants.QuotaTable.Row;
-import io.mailraft.queue.model.MessageOwner;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -24,7 +24,7 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
    * Returns the quotas of an account or sender domain, including unused ones.
    *
    * @param name the domain, not normalised
-   * @param user id of the account with this name, or the name in the form of {@link MessageOwner}
+   * @param user id of the account with this name, or the name in the form of {@link AccountIds}
    */
   public static List<QuotaUsage> of(
       QuotaTable table, Quotas quotas, String name, String user, long millis) {
@@ -40,7 +40,7 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
                     Stream.of(
                             QuotaCounter.ofHighPriority(quotas, user),
                             QuotaCounter.of(quotas, name, Set.of()),
-                            QuotaCounter.of(quotas, MessageOwner.unverified(name), Set.of()))
+                            QuotaCounter.of(quotas, AccountIds.unverified(name), Set.of()))
                         .flatMap(Set::stream)
                         .filter(counter -> table.row(counter.name()).isPresent()))
                 .distinct(),

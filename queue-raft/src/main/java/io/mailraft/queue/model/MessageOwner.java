@@ -13,7 +13,6 @@ import java.util.Optional;
  * else the owner.
  */
 public final class MessageOwner {
-  private static final String UNVERIFIED = ":";
 
   private MessageOwner() {}
 
@@ -23,27 +22,11 @@ public final class MessageOwner {
    */
   public static Optional<String> of(Envelope envelope) {
     String user = envelope.getUser();
-    return user.isEmpty() || user.startsWith(UNVERIFIED) ? Optional.empty() : Optional.of(user);
-  }
-
-  /**
-   * Returns the value for the envelope of a user whom a client named without authentication.
-   *
-   * @param name may be empty
-   */
-  public static String unverified(String name) {
-    return name.isEmpty() ? "" : UNVERIFIED + name;
+    return user.isEmpty() || AccountIds.isUnverified(user) ? Optional.empty() : Optional.of(user);
   }
 
   /** Returns the name of the user, verified or not, for people to read; empty if none. */
   public static String userName(Envelope envelope) {
-    return userName(envelope.getUser());
-  }
-
-  /** Returns the name in a value of the envelope's field. */
-  public static String userName(String user) {
-    return user.startsWith(UNVERIFIED)
-        ? user.substring(UNVERIFIED.length())
-        : AccountIds.name(user);
+    return AccountIds.userName(envelope.getUser());
   }
 }

@@ -2,7 +2,6 @@ package io.mailraft.queue.query;
 
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.queue.model.ListedDelivery;
-import io.mailraft.queue.shard.WaitEstimator;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import java.time.Instant;

@@ -1,8 +1,9 @@
-package io.mailraft.queue.shard;
+package io.mailraft.queue.query;
 
 import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.config.flow.FairQueue;
 import io.mailraft.config.flow.Flow;
+import io.mailraft.queue.shard.ShardReader;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.Pace;
@@ -22,7 +23,7 @@ import java.util.function.ToIntFunction;
  * {@link FairQueue} puts in between. They leave at the {@link Pace} that the domain had in the last
  * minutes. Mail that arrives later is not foreseen.
  */
-public final class WaitEstimator {
+final class WaitEstimator {
   /**
    * Rows that are counted from each end of a lane. A position in between is interpolated by the
    * time of acceptance.
@@ -43,20 +44,20 @@ public final class WaitEstimator {
    * @param ahead deliveries to the same domain that go first
    * @param time time until the attempt; empty if the pace of the domain is not known yet
    */
-  public record Estimate(long ahead, Optional<Duration> time) {}
+  record Estimate(long ahead, Optional<Duration> time) {}
 
   /**
    * @param weights returns the weight of the account with an id
    * @param nowMillis present time of the queue
    */
-  public WaitEstimator(ReadView view, ToIntFunction<String> weights, long nowMillis) {
+  WaitEstimator(ReadView view, ToIntFunction<String> weights, long nowMillis) {
     this.view = view;
     this.weights = weights;
     this.nowMillis = nowMillis;
   }
 
   /** Returns the estimate for a queued delivery. */
-  public Estimate of(Lane lane, DeliveryId delivery) {
+  Estimate of(Lane lane, DeliveryId delivery) {
     Map<Lane, StoredCounter> lanes =
         domains.computeIfAbsent(new Lane(lane.zone(), lane.domain()), this::queuedLanes);
     long position =

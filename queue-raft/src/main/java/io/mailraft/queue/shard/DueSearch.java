@@ -12,7 +12,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +41,7 @@ final class DueSearch {
   /** Time after which a look ahead returns to the rows that it has left out for lack of memory. */
   static final long AGAIN_MILLIS = 30_000;
 
-  private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long WARNING_MILLIS = 60_000;
 
   /** Writes deliveries to the log. */
   interface Requeuer {
@@ -65,7 +64,7 @@ final class DueSearch {
   private byte[] oldest = ShardKeys.FIRST;
   private byte[] ahead = ShardKeys.FIRST;
   private long againMillis;
-  private long nextWarningNanos = System.nanoTime();
+  private long nextWarningMillis;
 
   DueSearch(RaftGroupHandle group, Counters counters, LaneMemory memory, Requeuer requeuer) {
     this.group = group;
@@ -80,7 +79,7 @@ final class DueSearch {
    */
   boolean requeueSome(long nowMillis) throws InterruptedException {
     if (!memory.hasRoomForDue()) {
-      warn();
+      warn(nowMillis);
       boolean more = lookAhead(nowMillis);
       if (more) {
         againMillis = nowMillis + AGAIN_MILLIS;
@@ -166,9 +165,9 @@ final class DueSearch {
         RequeueDue.newBuilder().addAllDeliveries(due).setDueMillis(nowMillis).build());
   }
 
-  private void warn() {
-    if (System.nanoTime() - nextWarningNanos >= 0) {
-      nextWarningNanos = System.nanoTime() + WARNING_NANOS;
+  private void warn(long nowMillis) {
+    if (nowMillis >= nextWarningMillis) {
+      nextWarningMillis = nowMillis + WARNING_MILLIS;
       LOG.warn(
           "due deliveries wait, because queued mail has too many recipient domains; cancel mail or"
               + " increase the heap group={} domains={}",

@@ -346,7 +346,7 @@ public final class ShardReader {
   }
 
   /** Visits the lanes with open deliveries between two keys of {@link ShardKeys#COUNTER}. */
-  void forEachLane(byte[] from, byte[] to, BiConsumer<Lane, StoredCounter> visitor) {
+  public void forEachLane(byte[] from, byte[] to, BiConsumer<Lane, StoredCounter> visitor) {
     byte[][] next = {from};
     int[] scanned = {0};
     do {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.config.value.AccountIds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +14,7 @@ final class QuotaUsageTest {
 
   private static List<String> counters(String yaml, String name) throws ConfigException {
     Quotas quotas = ClusterDocumentYaml.parse(yaml, "test").quotas();
-    return QuotaUsage.of(new QuotaTable(), quotas, name, MessageOwner.unverified(name), 0).stream()
+    return QuotaUsage.of(new QuotaTable(), quotas, name, AccountIds.unverified(name), 0).stream()
         .map(usage -> usage.counter().name())
         .toList();
   }

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.submission;
 
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -46,7 +47,7 @@ public record ApiClient(
       check(user.get());
     }
     return new ApiClient(
-        account.map(Account::id).orElseGet(() -> MessageOwner.unverified(user.orElse(""))),
+        account.map(Account::id).orElseGet(() -> AccountIds.unverified(user.orElse(""))),
         origin.isPresent() ? address(origin.get()) : exchange.client(),
         trust,
         exchange.tls(),
@@ -98,7 +99,7 @@ public record ApiClient(
 
   /** Returns the user and the address, for the reason of an operator's action. */
   public String describe() {
-    return (user.isEmpty() ? "" : MessageOwner.userName(user) + " at ")
+    return (user.isEmpty() ? "" : AccountIds.userName(user) + " at ")
         + HostNames.addressText(origin);
   }
 }
