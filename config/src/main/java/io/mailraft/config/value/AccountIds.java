@@ -15,8 +15,8 @@ public final class AccountIds {
   private AccountIds() {}
 
   /**
-   * Returns what stands in the place of an id for a user whom a client named without
-   * authentication.
+   * Marks a user name that a trusted client has given without a login, so that it is not taken for
+   * an id.
    *
    * @param name may be empty
    */

@@ -56,7 +56,7 @@ final class LibraryLogFilter extends Filter<ILoggingEvent> {
   /** Response of a webhook endpoint that is not valid HTTP. The node reports the failed request. */
   private static final String INVALID_RESPONSE = ARMERIA + "common.ProtocolViolationException";
 
-  /** Bodies that are too large or too slow. The client gets 413 or 408, and anybody can be one. */
+  /** Requests that are too large or take too long, on any listener. Any client can cause them. */
   private static final Set<String> BAD_REQUESTS =
       Set.of(
           ARMERIA + "common.ContentTooLargeException", ARMERIA + "server.RequestTimeoutException");

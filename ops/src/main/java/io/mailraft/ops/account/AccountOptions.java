@@ -158,7 +158,7 @@ final class AccountOptions {
     return given.stream().filter(text -> !text.isEmpty()).toList();
   }
 
-  /** Parser of a weight. A node would take 0 for the default. */
+  /** Parser of a weight. It refuses 0, which the admin API treats as not set. */
   static final class WeightConverter implements ITypeConverter<Integer> {
     @Override
     public Integer convert(String text) {

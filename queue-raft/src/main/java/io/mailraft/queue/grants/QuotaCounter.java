@@ -82,8 +82,8 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   /**
    * Returns the counters to which a message is charged.
    *
-   * @param account user of the client in the form of {@link AccountIds}; empty if none, in which
-   *     case no account quota applies
+   * @param account id of the account, or a result of {@link AccountIds#unverified}; empty if none,
+   *     in which case no account quota applies
    */
   public static Set<QuotaCounter> of(Quotas quotas, String account, Set<String> senderDomains) {
     Set<QuotaCounter> counters = new LinkedHashSet<>();

@@ -23,8 +23,8 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
   /**
    * Returns the quotas of an account or sender domain, including unused ones.
    *
-   * @param name the domain, not normalised
-   * @param user id of the account with this name, or the name in the form of {@link AccountIds}
+   * @param name the account or domain, not normalised
+   * @param user id of the account with this name, or else {@link AccountIds#unverified} of the name
    */
   public static List<QuotaUsage> of(
       QuotaTable table, Quotas quotas, String name, String user, long millis) {

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * permits: it grows by one for each site that has left permits or has needed a new connection, and
  * is halved, once until the queue opens again, if a site did not get all that it requested. So
  * permits are not lost while a site opens a connection, ten thousand sites do not open connections
- * for one permit, and sites with connections do not race for it (I15). If a called site takes no
- * permits within {@link #CALL_NANOS}, the next one is called.
+ * for one permit, and a single permit goes to the site whose turn it is (I15). If several permits
+ * arrive at once, sites can still get them regardless of weights and priorities. If a called site
+ * takes no permits within {@link #CALL_NANOS}, the next one is called.
  */
 public final class SendPermitQueue {
   private static final Logger LOG = LoggerFactory.getLogger(SendPermitQueue.class);
