@@ -20,6 +20,8 @@ import io.mailraft.api.admin.ListAccountsRequest;
 import io.mailraft.api.admin.ListAccountsResponse;
 import io.mailraft.api.admin.ListAuditEntriesRequest;
 import io.mailraft.api.admin.ListAuditEntriesResponse;
+import io.mailraft.api.admin.ListSessionsRequest;
+import io.mailraft.api.admin.ListSessionsResponse;
 import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.RemoveAccountResponse;
 import io.mailraft.api.admin.RemoveKeyRequest;
@@ -209,12 +211,27 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   }
 
   @Override
+  public void listSessions(
+      ListSessionsRequest request, StreamObserver<ListSessionsResponse> observer) {
+    ErrorStatus.respond(
+        observer, () -> ListSessionsResponse.newBuilder().addAllSessions(sessions.list()).build());
+  }
+
+  @Override
   public void endSessions(
       EndSessionsRequest request, StreamObserver<EndSessionsResponse> observer) {
     ErrorStatus.respond(
         observer,
         () -> {
           String account = request.getAccount();
+          if (!request.getId().isEmpty()) {
+            if (request.getAll() || !account.isEmpty()) {
+              throw new IllegalArgumentException(
+                  "both one session and several are given; choose one");
+            }
+            sessions.endById(request.getId());
+            return EndSessionsResponse.newBuilder().setSessions(1).build();
+          }
           if (request.getAll() && !account.isEmpty()) {
             throw new IllegalArgumentException(
                 "both the account " + account + " and all sessions are given; choose one");

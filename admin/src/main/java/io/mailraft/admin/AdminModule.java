@@ -12,20 +12,24 @@ import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.admin.document.RewritingRpc;
 import io.mailraft.admin.http.AdminJsonApi;
 import io.mailraft.admin.http.DomainCheckEndpoint;
+import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TestMessages;
 import io.mailraft.admin.traffic.TrafficService;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.feedback.FeedbackModule;
+import io.mailraft.feedback.log.DeliveryLog;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.http.SessionCalls;
+import io.mailraft.ingress.http.SingleSignOnCalls;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.SecurityModule;
+import io.mailraft.security.auth.OpenIdClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +43,7 @@ public final class AdminModule {
   private final SecurityModule security;
   private final PolicyModule policy;
   private final WebhookControl webhooks;
+  private final DeliveryLog deliveryLog;
   private final DeliveryEngine delivery;
   private final String version;
   private final Optional<String> optionNotice;
@@ -70,6 +75,7 @@ public final class AdminModule {
     this.security = security;
     this.policy = policy;
     this.webhooks = feedback.webhookControl();
+    this.deliveryLog = feedback.deliveryLog();
     this.delivery = delivery;
     this.version = version;
     this.optionNotice = optionNotice;
@@ -87,6 +93,7 @@ public final class AdminModule {
             policy.access().authenticator()::accounts);
     this.domainMonitor =
         new DomainMonitor(domainCheck, heloNames, queue, context.clock(), context.metrics());
+    policy.access().sessions().follow(queue::settings);
     this.clusterNotices = new ClusterNotices(version, queue);
   }
 
@@ -157,6 +164,7 @@ public final class AdminModule {
             backups,
             new SuppressionService(policy.suppressionList(), policy.suppressionAccounts()),
             traffic,
+            new StatisticsService(queue),
             new WebhookService(webhooks, queue, context.clock()),
             new AccountService(
                 policy.access().accounts(),
@@ -193,6 +201,10 @@ public final class AdminModule {
     return Stream.of(
             security.joins().rotations().notice(),
             security.joins().certificateNotice(),
+            deliveryLog
+                .failure()
+                .map(
+                    error -> "node " + context.node() + " cannot write the delivery log: " + error),
             optionNotice)
         .flatMap(Optional::stream)
         .toList();
@@ -208,6 +220,9 @@ public final class AdminModule {
     new SessionCalls(
             policy.access().sessions(),
             (account, address) -> audit.add(account, address, "begin session", account))
+        .register(server);
+    new SingleSignOnCalls(
+            policy.access().sessions(), new OpenIdClient(security.secrets()), audit::add)
         .register(server);
   }
 

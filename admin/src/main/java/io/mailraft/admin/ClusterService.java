@@ -88,6 +88,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         new SuspensionRpcs(
             queue.suspensions(),
             queue.actions(),
+            queue.senderActions(),
             new SuspensionTargets(queue::settings, queue::cluster),
             queue.selectionOperations(),
             queue.clusterClock());
@@ -122,6 +123,10 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             (target, suspension) ->
                 status.addSuspensions(SuspensionRpcs.message(target, suspension)));
     queue.actions().active().forEach(action -> status.addActions(SuspensionRpcs.message(action)));
+    queue
+        .senderActions()
+        .active()
+        .forEach(action -> status.addActions(SuspensionRpcs.message(action)));
     status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
     observer.onNext(status.build());
     observer.onCompleted();

@@ -3,6 +3,7 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.diagnose.ContentRpc;
 import io.mailraft.admin.diagnose.FindDeliveriesRpc;
 import io.mailraft.admin.diagnose.WhyRpc;
 import io.mailraft.api.admin.ChangeMessageRequest;
@@ -17,6 +18,8 @@ import io.mailraft.api.admin.ListOperationsRequest;
 import io.mailraft.api.admin.ListOperationsResponse;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.QueueOperation;
+import io.mailraft.api.admin.ReadContentRequest;
+import io.mailraft.api.admin.ReadContentResponse;
 import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.StopOperationRequest;
@@ -182,6 +185,12 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   public void findDeliveries(
       FindDeliveriesRequest request, StreamObserver<FindDeliveriesResponse> observer) {
     respond(observer, () -> new FindDeliveriesRpc(queue.history()).handle(request));
+  }
+
+  @Override
+  public void readContent(
+      ReadContentRequest request, StreamObserver<ReadContentResponse> observer) {
+    respond(observer, () -> ContentRpc.read(queue.browser(), request.getId()));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.mailraft.admin;
 
+import io.mailraft.admin.diagnose.WaitingReasons;
 import io.mailraft.api.admin.QueueRow;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SummarizeQueueRequest;
@@ -36,11 +37,13 @@ final class QueueViews {
 
   private final QueueBrowser browser;
   private final QueueScans scans;
+  private final WaitingReasons reasons;
   private final Supplier<WaitEstimates> estimates;
 
   QueueViews(Queue queue) {
     this.browser = queue.browser();
     this.scans = queue.scans();
+    this.reasons = new WaitingReasons(queue);
     this.estimates = queue::estimates;
   }
 
@@ -107,6 +110,7 @@ final class QueueViews {
           .forEach(row -> response.addRows(QueueRows.of(row.getKey(), row.getValue())));
       response.setRowCount(groups.size());
     }
+    reasons.addTo(response.getRowsBuilderList(), groups);
     if (request.hasSelection()) {
       Selection selection = request.getSelection();
       if (selection.getTagsCount() == 1

@@ -1,5 +1,6 @@
 package io.mailraft.admin;
 
+import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.ResumeResponse;
@@ -7,6 +8,7 @@ import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.value.SitePattern;
@@ -16,8 +18,10 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.selection.SelectionOperations;
+import io.mailraft.queue.statistics.SenderActions;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -33,6 +37,7 @@ final class SuspensionRpcs {
 
   private final Suspensions suspensions;
   private final AutomaticActions actions;
+  private final SenderActions senderActions;
   private final SuspensionTargets targets;
   private final SelectionOperations selectionOperations;
   private final InstantSource clock;
@@ -40,11 +45,13 @@ final class SuspensionRpcs {
   SuspensionRpcs(
       Suspensions suspensions,
       AutomaticActions actions,
+      SenderActions senderActions,
       SuspensionTargets targets,
       SelectionOperations selectionOperations,
       InstantSource clock) {
     this.suspensions = suspensions;
     this.actions = actions;
+    this.senderActions = senderActions;
     this.targets = targets;
     this.selectionOperations = selectionOperations;
     this.clock = clock;
@@ -102,6 +109,12 @@ final class SuspensionRpcs {
     if (previous.isEmpty() && actions.active().stream().noneMatch(concerns(target))) {
       targets.checkExists(target);
     }
+    String why = "ended by " + request.getAuthor() + ": " + request.getReason();
+    // First, so that the action does not suspend the account again.
+    List<AutomaticAction> ended = new ArrayList<>();
+    if (target.kind() == SuspensionTarget.Kind.ACCOUNT) {
+      senderActions.end(target.name(), why).forEach(action -> ended.add(message(action)));
+    }
     boolean changed = suspensions.resume(target) || previous.isPresent();
     if (changed) {
       LOG.info(
@@ -110,21 +123,14 @@ final class SuspensionRpcs {
           request.getAuthor(),
           request.getReason());
     }
-    List<ReceiverAction> ended = endActions(target, request);
+    actions.end(concerns(target), why).forEach(action -> ended.add(message(action)));
     if (changed || !ended.isEmpty()) {
       selectionOperations.retryResumed(target, request.getAuthor(), request.getReason());
     }
     ResumeResponse.Builder answer =
         ResumeResponse.newBuilder().setChanged(changed || !ended.isEmpty());
     previous.ifPresent(suspension -> answer.setSuspension(message(target, suspension)));
-    ended.forEach(action -> answer.addEnded(message(action)));
-    return answer.build();
-  }
-
-  private List<ReceiverAction> endActions(SuspensionTarget target, ResumeRequest request)
-      throws QueueException {
-    String author = "ended by " + request.getAuthor() + ": " + request.getReason();
-    return actions.end(concerns(target), author);
+    return answer.addAllEnded(ended).build();
   }
 
   /** Returns which automatic actions end if the target is resumed. */
@@ -150,6 +156,19 @@ final class SuspensionRpcs {
         .setNextZone(action.rule().zone().orElse(""))
         .setSinceMillis(action.sinceMillis())
         .setUntilMillis(action.untilMillis())
+        .build();
+  }
+
+  /** Converts an automatic action for an account to its message of the API. */
+  static AutomaticAction message(StoredSenderAction action) {
+    return AutomaticAction.newBuilder()
+        .setAction(action.getAction())
+        .setAccount(AccountIds.name(action.getAccount()))
+        .setCategory(action.getTrigger())
+        .setReply(action.getReason())
+        .setNextZone(action.getZone())
+        .setSinceMillis(action.getSinceMillis())
+        .setUntilMillis(action.getUntilMillis())
         .build();
   }
 

@@ -6,6 +6,7 @@ import com.google.api.AnnotationsProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TrafficService;
 import io.mailraft.api.admin.Access;
 import io.mailraft.api.admin.AccessProto;
@@ -30,6 +31,7 @@ final class AdminMethodsTest {
           NodeService.class,
           QueueAdminService.class,
           SecretService.class,
+          StatisticsService.class,
           SuppressionService.class,
           TrafficService.class,
           WebhookService.class);

@@ -19,9 +19,19 @@ public sealed interface Outcome {
   /** Returns details of the transaction; empty if none had begun. */
   Optional<AttemptDetails> details();
 
+  /** Returns the name of the site in the statistics; empty if the domain has no known route. */
+  default String receiver() {
+    return "";
+  }
+
   /** The host accepted the message. */
   record Delivered(
-      Claim claim, String reply, String source, String host, Optional<AttemptDetails> details)
+      Claim claim,
+      String reply,
+      String source,
+      String host,
+      Optional<AttemptDetails> details,
+      String receiver)
       implements Outcome {}
 
   /**
@@ -37,8 +47,15 @@ public sealed interface Outcome {
       Duration delay,
       Optional<AttemptDetails> details,
       ReplyCategory category,
-      Optional<String> nextZone)
-      implements Outcome {}
+      Optional<String> nextZone,
+      String receiver)
+      implements Outcome {
+
+    /** Creates an outcome without an attempt. */
+    public Deferred(Claim claim, String reply, Duration delay, ReplyCategory category) {
+      this(claim, reply, "", "", delay, Optional.empty(), category, Optional.empty(), "");
+    }
+  }
 
   /**
    * The attempt failed permanently.
@@ -52,7 +69,8 @@ public sealed interface Outcome {
       String host,
       Optional<AttemptDetails> details,
       ReplyCategory category,
-      boolean addressUnknown)
+      boolean addressUnknown,
+      String receiver)
       implements Outcome {
 
     /** Creates an outcome that says nothing about the recipient's address. */
@@ -63,7 +81,7 @@ public sealed interface Outcome {
         String host,
         Optional<AttemptDetails> details,
         ReplyCategory category) {
-      this(claim, reply, source, host, details, category, false);
+      this(claim, reply, source, host, details, category, false, "");
     }
   }
 
@@ -74,7 +92,8 @@ public sealed interface Outcome {
       String source,
       String host,
       Optional<AttemptDetails> details,
-      ReplyCategory category)
+      ReplyCategory category,
+      String receiver)
       implements Outcome {}
 
   /**

@@ -7,6 +7,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.rewriting.SrsSettings;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.Authorities;
+import io.mailraft.feedback.log.DeliveryLog;
 import io.mailraft.feedback.notification.NotificationSender;
 import io.mailraft.feedback.quota.QuotaMonitor;
 import io.mailraft.feedback.report.ComplaintEndpoint;
@@ -49,6 +50,7 @@ public final class FeedbackModule implements AutoCloseable {
   private final WebhookSenders webhooks;
   private final WebhookControl webhookControl;
   private final QuotaMonitor quotaMonitor;
+  private final DeliveryLog deliveryLog;
   private final ZoneChooser sharedZones;
   private final NotificationSender notifications;
   private final ReportRecorder reports;
@@ -90,6 +92,12 @@ public final class FeedbackModule implements AutoCloseable {
     this.webhooks = new WebhookSenders(queue, accountWebhooks, client, clock, context.metrics());
     this.webhookControl = new WebhookControl(queue, accountWebhooks, client, clock);
     this.quotaMonitor = new QuotaMonitor(queue, clock);
+    this.deliveryLog =
+        new DeliveryLog(
+            queue,
+            security.secrets(),
+            context.config().node().dataDir().resolve("delivery-log"),
+            clock);
     Authenticator accounts = policy.access().authenticator();
     // Notifications and forwarded reports stay out of the zones of accounts.
     this.sharedZones =
@@ -193,6 +201,11 @@ public final class FeedbackModule implements AutoCloseable {
     return unsubscribeService;
   }
 
+  /** Returns the delivery log. */
+  public DeliveryLog deliveryLog() {
+    return deliveryLog;
+  }
+
   /** Returns the commands of operators for webhooks. */
   public WebhookControl webhookControl() {
     return webhookControl;
@@ -207,10 +220,14 @@ public final class FeedbackModule implements AutoCloseable {
     unsubscribeLinks.start(context.tasks());
   }
 
-  /** Starts webhooks, events about quotas, and notifications. The node must have joined. */
+  /**
+   * Starts webhooks, the delivery log, events about quotas, and notifications. The node must have
+   * joined.
+   */
   public void start() {
     webhooks.start(context.tasks());
     quotaMonitor.start();
+    deliveryLog.start(context.tasks());
     notifications.start(context.tasks());
   }
 

@@ -4,6 +4,7 @@ import com.google.common.collect.Sets;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.statistics.SenderActions.Restriction;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -36,5 +37,10 @@ final class ClusterSubmissionRules implements SubmissionRules {
   @Override
   public boolean offersUnsubscribe() {
     return queue.settings().flatMap(ClusterDocumentSettings::unsubscribe).isPresent();
+  }
+
+  @Override
+  public Restriction restriction(String account) {
+    return queue.senderActions().restriction(account);
   }
 }

@@ -79,7 +79,7 @@ public final class HttpApi implements AutoCloseable {
             access.authenticator()::hasExternalAccounts,
             access::hasAccounts,
             audit);
-    zoneMta = new ZoneMtaApi(shared, node.router(), suppressionAccess);
+    zoneMta = new ZoneMtaApi(shared, node.router(), suppressionAccess, audit);
     v1 = new V1Api(shared, node.router(), suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);

@@ -8,6 +8,7 @@ import io.mailraft.admin.document.RuleVersions;
 import io.mailraft.admin.log.ClusterLog;
 import io.mailraft.admin.metrics.MeteredUploads;
 import io.mailraft.admin.metrics.NodeMetrics;
+import io.mailraft.admin.metrics.ReceiverMetrics;
 import io.mailraft.admin.metrics.TaskMetrics;
 import io.mailraft.admin.server.AdminToken;
 import io.mailraft.admin.server.HttpServers;
@@ -122,6 +123,7 @@ public final class Node implements AutoCloseable {
   private final IngressModule ingress;
   private final MessageSubmission uploads;
   private final NodeMetrics nodeMetrics;
+  private final ReceiverMetrics receiverMetrics = new ReceiverMetrics(metrics);
   private final ClusterLog clusterLog;
   private final SourceAddressWatcher sourceAddresses;
   private final SettingsFollower settings;
@@ -168,7 +170,7 @@ public final class Node implements AutoCloseable {
     InstantSource clock = queue.clusterClock();
     NodeContext context =
         new NodeContext(config, queue, router::get, replies, background, clock, metrics);
-    this.adapter = new QueueDeliveryAdapter(queue);
+    this.adapter = new QueueDeliveryAdapter(queue, receiverMetrics::count);
     this.work =
         new DeliveryWork(context.node(), config.node().dataDir(), queue::reportIncident, metrics);
     this.security = new SecurityModule(config, queue, clock);
@@ -176,6 +178,7 @@ public final class Node implements AutoCloseable {
 
     Authenticator accounts = policy.access().authenticator();
     queue.useWeights(account -> accounts.policy(account).weight());
+    queue.senderActions().ignore(accounts::isReplaced);
     SignedReturnPaths returnPaths =
         new SignedReturnPaths(queue::settings, security.secrets(), clock, accounts::policy);
     DeliveryProbes probes = new DeliveryProbes(policy.automaticSuppression());
@@ -315,7 +318,14 @@ public final class Node implements AutoCloseable {
     sourceAddresses.start(background);
     queue.start(
         claimed -> claimPath.accept(adapter.claims(claimed)),
-        new ZoneAdapter(config.node().id(), sink, queue, delivery, work, this::applyAssignment));
+        new ZoneAdapter(
+            config.node().id(),
+            sink,
+            queue,
+            delivery,
+            work,
+            feedback.deliveryLog(),
+            this::applyAssignment));
     watchdog.start();
     shedder.start();
     security.joins().renewCertificate(background);
@@ -342,6 +352,7 @@ public final class Node implements AutoCloseable {
     feedback.readWebhooks();
     ingress.start(tasks);
     admin.start();
+    receiverMetrics.start(background, queue);
     feedback.start();
     return describe(httpServers);
   }

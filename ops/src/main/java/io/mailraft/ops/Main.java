@@ -24,11 +24,13 @@ import io.mailraft.ops.diagnose.CheckCommand;
 import io.mailraft.ops.diagnose.ProbeCommand;
 import io.mailraft.ops.diagnose.RouteCommand;
 import io.mailraft.ops.diagnose.SendCommand;
+import io.mailraft.ops.diagnose.StatsCommand;
 import io.mailraft.ops.diagnose.TopCommand;
 import io.mailraft.ops.diagnose.TraceCommand;
 import io.mailraft.ops.diagnose.WhyCommand;
 import io.mailraft.ops.document.ConfigCommand;
 import io.mailraft.ops.message.EventsCommand;
+import io.mailraft.ops.message.LogCommand;
 import io.mailraft.ops.message.MessageCommand;
 import io.mailraft.ops.message.QueueCommand;
 import io.mailraft.ops.message.ResumeCommand;
@@ -59,6 +61,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       NodeCommand.class,
       StatusCommand.class,
       TopCommand.class,
+      StatsCommand.class,
       RouteCommand.class,
       WhyCommand.class,
       QueueCommand.class,
@@ -78,6 +81,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       SecretCommand.class,
       WebhookCommand.class,
       EventsCommand.class,
+      LogCommand.class,
       BackupCommand.class,
       RestoreCommand.class,
       ShardsCommand.class,

@@ -1,5 +1,8 @@
 package io.mailraft.queue;
 
+import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.GetStatisticsResponse;
+import io.mailraft.api.admin.SampleStatistics;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.link.NodeAnswer;
@@ -56,6 +59,7 @@ import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.auth.NodeAdmission;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.group.GroupClock;
@@ -82,6 +86,9 @@ import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.queue.statistics.StatisticsCollector;
+import io.mailraft.queue.statistics.StatisticsQuery;
 import io.mailraft.queue.submit.IdHighWaterMark;
 import io.mailraft.queue.submit.MessageIdGenerator;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -100,6 +107,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -142,6 +150,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private final AutomaticActions actions;
   private final QueueScans scans;
   private final SelectionOperations selectionOperations;
+  private final StatisticsCollector statistics;
+  private final SenderActions senderActions;
   private final Drains drains;
   private final ClusterMembers members;
   private final OutcomeJournal journal;
@@ -219,6 +229,15 @@ public final class Queue implements MessageSubmission, AutoCloseable {
                     .shardClient(shard)
                     .decideRemotely(record, settings.queue().submitTimeout()),
             clock);
+    this.statistics = newStatisticsCollector();
+    this.senderActions =
+        new SenderActions(
+            entries,
+            assignments::settings,
+            suspensions,
+            selectionOperations,
+            this::addClusterEvent,
+            clock);
     suspensions.onTimeOver(
         target -> selectionOperations.retryResumed(target, "mailraft", "its time is over"));
     this.drains =
@@ -257,6 +276,15 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     this.notifications =
         new Notifications(
             replicas, uploads, replicas.clock().forLogs(), settings.queue().submitTimeout());
+  }
+
+  /** Creates a collector. Tests use further ones as former leaders. */
+  StatisticsCollector newStatisticsCollector() {
+    return new StatisticsCollector(
+        entries,
+        replicas.shardGroups(),
+        (shard, record) -> replicas.shardClient(shard).decide(record, CLUSTER_EVENT_TIMEOUT),
+        clock);
   }
 
   /** Creates the receiver of claims and the reporter of outcomes for the next shard. */
@@ -364,6 +392,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     tasks.every("membership", MembershipTask.INTERVAL, members::review);
     tasks.every("suspensions", SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     tasks.every("automatic-actions", ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
+    tasks.every("statistics", StatisticsCollector.INTERVAL, statistics::collectIfLeading);
+    tasks.every("sender-actions", SenderActions.INTERVAL, senderActions::reviewIfLeading);
     tasks.every("refusal-reports", REFUSAL_REPORT_INTERVAL, this::reportRefusals);
     tasks.every(
         "queue-operations", OPERATION_REVIEW_INTERVAL, selectionOperations::reviewIfLeading);
@@ -556,7 +586,37 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return replicas.peerService(node).ask(request);
   }
 
-  /** Returns the results of the last day, as applied by this node. */
+  /**
+   * Returns statistics, as applied by this node.
+   *
+   * @param owner messages that the caller may read
+   * @throws IllegalArgumentException if the request is invalid
+   */
+  public GetStatisticsResponse statistics(
+      GetStatisticsRequest request, OwnerFilter owner, ReadMeter meter) {
+    return new StatisticsQuery(entries, request, owner, meter, clock.instant()).read();
+  }
+
+  /** See {@link StatisticsCollector#addSamples}. */
+  public void addSampleStatistics(List<SampleStatistics> samples) throws QueueException {
+    statistics.addSamples(samples);
+  }
+
+  /** Returns the automatic actions for accounts. */
+  public SenderActions senderActions() {
+    return senderActions;
+  }
+
+  /**
+   * Returns the log index up to which this node has applied a shard; empty unless it leads the
+   * shard.
+   */
+  public OptionalLong ledShardIndex(int shard) {
+    RaftGroupHandle group = replicas.shardGroups().get(shard);
+    return group.leading() ? OptionalLong.of(group.applied().index()) : OptionalLong.empty();
+  }
+
+  /** Returns the results of the last hour, as applied by this node. */
   public TrafficHistory traffic() {
     return traffic.history();
   }

@@ -11,6 +11,7 @@ import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.statistics.StatisticsCollector;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
@@ -61,6 +62,11 @@ public final class LoneQueue {
     queue.start(_ -> {}, new IdleHost());
     queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     return queue;
+  }
+
+  /** Returns a further collector of the statistics, like that of a former leader. */
+  public static StatisticsCollector newStatisticsCollector(Queue queue) {
+    return queue.newStatisticsCollector();
   }
 
   /** Returns a queue that is not started. */

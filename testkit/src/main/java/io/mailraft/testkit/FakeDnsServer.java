@@ -29,8 +29,10 @@ import org.xbill.DNS.Flags;
 import org.xbill.DNS.MXRecord;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.Name;
+import org.xbill.DNS.PTRRecord;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
+import org.xbill.DNS.ReverseMap;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.TLSARecord;
 import org.xbill.DNS.TXTRecord;
@@ -155,6 +157,16 @@ public final class FakeDnsServer implements AutoCloseable {
   /** Adds a CNAME record. */
   public FakeDnsServer cname(String name, String target) {
     return add(new CNAMERecord(name(name), DClass.IN, ttlSeconds, name(target)));
+  }
+
+  /** Adds the PTR record of an address. */
+  public FakeDnsServer ptr(String literal, String host) {
+    return add(
+        new PTRRecord(
+            ReverseMap.fromAddress(InetAddress.ofLiteral(literal)),
+            DClass.IN,
+            ttlSeconds,
+            name(host)));
   }
 
   /** Adds a TLSA record. */

@@ -97,6 +97,8 @@ record AuditedChange(String action, String target, String settings, String reaso
                 ? change(message.getOperation(), target, message)
                 : change(words(call.method()), message.getOperation() + " " + target, message));
       }
+      case EndSessionsRequest ended when !ended.getId().isEmpty() ->
+          Optional.of(change(words(call.method()), "session " + ended.getId(), ended));
       case EndSessionsRequest ended when ended.getAccount().isEmpty() ->
           Optional.of(change(words(call.method()), ended.getAll() ? "all" : "operators", ended));
       case RotateKeysRequest rotation ->

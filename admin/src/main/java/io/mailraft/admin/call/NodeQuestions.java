@@ -1,5 +1,6 @@
 package io.mailraft.admin.call;
 
+import com.google.common.collect.Maps;
 import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.SitesAnswer;
@@ -62,12 +63,17 @@ public final class NodeQuestions {
 
   /** Asks some nodes, and waits for the answers. */
   public Answers ask(Collection<String> nodes, NodeQuestion question) {
+    return ask(Maps.toMap(nodes, _ -> question), TIMEOUT);
+  }
+
+  /** Asks each of some nodes its own question, and waits for the answers. */
+  public Answers ask(Map<String, NodeQuestion> questions, Duration timeout) {
     Map<String, CompletableFuture<NodeAnswer>> asked = new TreeMap<>();
-    nodes.forEach(
-        node ->
+    questions.forEach(
+        (node, question) ->
             asked.put(
                 node,
-                queue.ask(node, question).orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
+                queue.ask(node, question).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)));
     Map<String, NodeAnswer> answers = new TreeMap<>();
     List<String> missing = new ArrayList<>();
     asked.forEach(

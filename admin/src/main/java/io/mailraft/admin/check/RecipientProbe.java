@@ -133,11 +133,11 @@ public final class RecipientProbe {
       String reason =
           "no reply within "
               + timeout.toSeconds()
-              + " s: the host is slow, or the delivery waits for a permit or a connection";
+              + " s: the host is slow, or the delivery waits for a rate limit or a connection";
       return new Result(Decision.NOT_ATTEMPTED, zone, mx, reason, "", "", Optional.empty());
     }
     return switch (outcome.get()) {
-      case Outcome.Delivered(var _, String reply, String source, String host, var details) ->
+      case Outcome.Delivered(var _, String reply, String source, String host, var details, var _) ->
           new Result(Decision.ACCEPTED, zone, mx, reply, source, host, details);
       case Outcome.Deferred(
               var _,
@@ -147,9 +147,17 @@ public final class RecipientProbe {
               var _,
               var details,
               var _,
+              var _,
               var _) ->
           new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
-      case Outcome.Expired(var _, String reply, String source, String host, var details, var _) ->
+      case Outcome.Expired(
+              var _,
+              String reply,
+              String source,
+              String host,
+              var details,
+              var _,
+              var _) ->
           new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
       case Outcome.Bounced(
               var _,
@@ -157,6 +165,7 @@ public final class RecipientProbe {
               String source,
               String host,
               var details,
+              var _,
               var _,
               var _) ->
           new Result(Decision.REFUSED, zone, mx, reply, source, host, details);

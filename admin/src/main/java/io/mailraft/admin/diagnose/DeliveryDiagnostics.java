@@ -4,7 +4,6 @@ import io.mailraft.admin.document.RuleVersions;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.link.Reason;
-import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ReceiverProfiles;
 import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.Throttle;
@@ -19,7 +18,6 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.grants.NodeSlots;
 import io.mailraft.queue.grants.SlotSpacing;
-import io.mailraft.queue.grants.SlotTable;
 import io.mailraft.queue.model.MessageId;
 import java.time.Duration;
 import java.time.Instant;
@@ -276,67 +274,63 @@ public final class DeliveryDiagnostics {
         : counter;
   }
 
+  /** Describes a rate limit in the words of the cluster document. */
   private String throttle(String counter, Optional<NodeSlots.State> state) {
-    return "by "
-        + counter
-        + queue
+    return queue
             .assignment()
-            .map(
-                assignment ->
-                    assignment
-                        .actions()
-                        .slowDown(counter)
-                        .flatMap(Throttle::rate)
-                        .map(rate -> rate + ", reduced by an automatic action; see mailraft status")
-                        .orElseGet(() -> setting(assignment.settings(), counter)))
-            .filter(setting -> !setting.isEmpty())
-            .map(setting -> " (" + setting + ")")
-            .orElse("")
-        + clusterUse(counter)
-        + state.map(DeliveryDiagnostics::nodeUse).orElse("");
+            .map(assignment -> rateLimit(assignment, counter))
+            .orElse("limited by a rate")
+        + state
+            .flatMap(NodeSlots.State::next)
+            .filter(next -> !next.isZero())
+            .map(next -> "; the next message leaves in " + seconds(next.toNanos()))
+            .orElse("");
   }
 
-  private String setting(ClusterDocumentSettings settings, String counter) {
+  private String rateLimit(NodeAssignment assignment, String counter) {
+    Optional<Rate> reduced = assignment.actions().slowDown(counter).flatMap(Throttle::rate);
+    if (reduced.isPresent()) {
+      return "limited to " + reduced.get() + " by an automatic action";
+    }
     String entry = Throttle.entryOf(counter);
     if (entry.startsWith(Throttle.WARM_UP)) {
-      return "";
+      long used = queue.control().slots().next(dated(counter)).orElse(0);
+      return "limited by the warm-up of "
+          + entry.substring(Throttle.WARM_UP.length())
+          + budget(counter)
+              .map(sends -> ": %d of today's %d sends are used or planned".formatted(used, sends))
+              .orElse("");
     }
-    String zone = Throttle.zoneCounter("");
-    if (entry.startsWith(zone)) {
-      return Optional.ofNullable(settings.zones().get(entry.substring(zone.length())))
-          .flatMap(found -> found.throttle())
-          .map(Rate::toString)
-          .orElse("");
+    String zones = Throttle.zoneCounter("");
+    if (entry.startsWith(zones)) {
+      String zone = entry.substring(zones.length());
+      return "limited"
+          + Optional.ofNullable(assignment.settings().zones().get(zone))
+              .flatMap(found -> found.throttle())
+              .map(rate -> " to " + rate)
+              .orElse("")
+          + " by zone "
+          + zone;
     }
-    return settings
-        .rate(counter)
-        .flatMap(
-            throttle ->
-                throttle
-                    .rate()
-                    .map(
-                        rate ->
-                            "%s, burst %d, per %s"
-                                .formatted(rate, throttle.burst(), scope(throttle))))
-        .orElse("");
-  }
-
-  /** Describes how many slots of a counter the control group has allocated to all nodes. */
-  private String clusterUse(String counter) {
-    SlotTable slots = queue.control().slots();
-    if (counter.startsWith(Throttle.WARM_UP)) {
-      long used = slots.next(dated(counter)).orElse(0);
-      return budget(counter)
-          .map(configured -> ": %d of today's %d sends allocated".formatted(used, configured))
-          .orElse(": %d sends allocated today".formatted(used));
-    }
-    var ahead = slots.aheadNanos(counter);
-    if (ahead.isEmpty()) {
-      return "";
-    }
-    return ahead.getAsLong() > 0
-        ? ": allocated for the next " + seconds(ahead.getAsLong())
-        : ": nothing allocated ahead";
+    return "limited"
+        + assignment
+            .settings()
+            .rate(counter)
+            .flatMap(
+                throttle ->
+                    throttle
+                        .rate()
+                        .map(
+                            rate ->
+                                " to "
+                                    + rate
+                                    + (throttle.per() == Throttle.Scope.CLUSTER
+                                        ? ""
+                                        : " per " + scope(throttle))))
+            .orElse("")
+        + " by the entry "
+        + entry
+        + " of receivers";
   }
 
   private Optional<Integer> budget(String counter) {
@@ -352,18 +346,6 @@ public final class DeliveryDiagnostics {
                     .findFirst())
         .map((WarmUp warmUp) -> warmUp.limit(today))
         .flatMap(limit -> limit.isPresent() ? Optional.of(limit.getAsInt()) : Optional.empty());
-  }
-
-  private static String nodeUse(NodeSlots.State state) {
-    return ", this node needs %d permits and has %d%s"
-        .formatted(
-            state.wanted(),
-            state.granted(),
-            state
-                .next()
-                .filter(next -> !next.isZero())
-                .map(next -> ", the first one is valid in " + seconds(next.toNanos()))
-                .orElse(""));
   }
 
   private static String seconds(long nanos) {

@@ -1,6 +1,7 @@
 package io.mailraft.admin.diagnose;
 
 import io.mailraft.api.link.ClaimsAnswer;
+import io.mailraft.api.link.LogQuestion;
 import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.SiteState;
@@ -12,7 +13,9 @@ import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.status.SiteReport;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.delivery.trace.ConversationTracer;
+import io.mailraft.feedback.log.DeliveryLog;
 import io.mailraft.queue.Queue;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -20,17 +23,24 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Answers to questions of the nodes, this one included, about the mail that this node sends. */
 public final class NodeAnswers {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeAnswers.class);
+
   /** Maximum number of sites in an answer. */
   private static final int SITES_MAX = 500;
 
   private final Queue queue;
   private final DeliveryEngine delivery;
   private final DeliveryDiagnostics diagnostics;
+  private final DeliveryLog log;
 
-  public NodeAnswers(Queue queue, DeliveryEngine delivery, DeliveryDiagnostics diagnostics) {
+  public NodeAnswers(
+      Queue queue, DeliveryEngine delivery, DeliveryDiagnostics diagnostics, DeliveryLog log) {
+    this.log = log;
     this.queue = queue;
     this.delivery = delivery;
     this.diagnostics = diagnostics;
@@ -47,6 +57,7 @@ public final class NodeAnswers {
           CompletableFuture.supplyAsync(
               () -> NodeAnswer.newBuilder().setSites(sites(question.getSites().getZone())).build(),
               task -> Thread.ofVirtual().name("node-answer").start(task));
+      case LOG -> search(question.getLog());
       case TRACE ->
           CompletableFuture.completedFuture(
               NodeAnswer.newBuilder().setTrace(trace(question.getTrace())).build());
@@ -63,6 +74,22 @@ public final class NodeAnswers {
           CompletableFuture.failedFuture(
               new IllegalArgumentException("this version does not know the question"));
     };
+  }
+
+  private CompletableFuture<NodeAnswer> search(LogQuestion question) {
+    CompletableFuture<NodeAnswer> answer = new CompletableFuture<>();
+    Thread.ofVirtual()
+        .name("log-search")
+        .start(
+            () -> {
+              try {
+                answer.complete(NodeAnswer.newBuilder().setLog(log.search(question)).build());
+              } catch (IOException | InterruptedException | RuntimeException e) {
+                LOG.warn("search in the delivery log failed error=\"{}\"", e.toString());
+                answer.completeExceptionally(e);
+              }
+            });
+    return answer;
   }
 
   private SitesAnswer sites(String zone) {

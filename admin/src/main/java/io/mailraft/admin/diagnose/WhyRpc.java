@@ -405,8 +405,7 @@ public final class WhyRpc {
     }
     String owner = nameOf(claim.get().getNode());
     WaitReason.Builder claimReason =
-        reason("", "claimed", "by %s, lease %d".formatted(owner, claim.get().getEpoch()))
-            .toBuilder();
+        reason("", "claimed", "in progress on node " + owner).toBuilder();
     if (claim.get().getStampMillis() > 0) {
       claimReason.setForMillis(since(claim.get().getStampMillis()));
     }
@@ -434,14 +433,11 @@ public final class WhyRpc {
             .collect(Collectors.toCollection(TreeSet::new));
     leader.ifPresent(queried::add);
     return new Explanation(
-        row, leader.isPresent() ? List.of() : List.of(leaderless(row.id())), List.copyOf(queried));
+        row, leader.isPresent() ? List.of() : List.of(leaderless()), List.copyOf(queried));
   }
 
-  private static WaitReason leaderless(MessageId id) {
-    return reason(
-        "",
-        "no leader",
-        "shard-%d has no known leader to assign the delivery to a node".formatted(id.shard()));
+  private static WaitReason leaderless() {
+    return reason("", "no leader", "the nodes that store this message have not elected a leader");
   }
 
   private WaitReason unserved(String zone, Optional<NodeAssignment> assignment) {

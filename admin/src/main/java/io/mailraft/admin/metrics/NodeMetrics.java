@@ -86,7 +86,10 @@ public final class NodeMetrics {
     Gauge.builder("mailraft.zones.unserved.deliveries", queue, q -> openDeliveries(q, unserved(q)))
         .description("open deliveries of zones that no live node can deliver for")
         .register(registry);
-    Gauge.builder("mailraft.automatic.actions", queue, q -> q.actions().active().size())
+    Gauge.builder(
+            "mailraft.automatic.actions",
+            queue,
+            q -> q.actions().active().size() + q.senderActions().active().size())
         .description("automatic actions for refusals and outages")
         .register(registry);
     Gauge.builder("mailraft.zones.suspended", queue, q -> q.cluster().targets().zones().size())

@@ -2,6 +2,7 @@ package io.mailraft.admin.traffic;
 
 import io.mailraft.admin.call.NodeQuestions;
 import io.mailraft.admin.check.DomainMonitor;
+import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.ListProblemsResponse;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.Selection;
@@ -11,6 +12,7 @@ import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
@@ -46,6 +48,22 @@ final class ProblemFinder {
   private static final String WARNING = "warning";
   private static final String INFO = "info";
   private static final List<String> SEVERITIES = List.of(CRITICAL, WARNING, INFO);
+
+  /**
+   * Kinds that endanger all mail, the most harmful first. They precede the others, which concern
+   * single receivers.
+   */
+  private static final List<String> HARMFUL =
+      List.of(
+          "no-majority",
+          "shard-out",
+          "node-down",
+          "node-sick",
+          "node-not-ready",
+          "zone-unserved",
+          "source-blocked",
+          "harmful-sender",
+          "signing-failed");
 
   /** Faults with which a node accepts or delivers no mail at all. */
   private static final Set<FaultCause> STOPPING_FAULTS =
@@ -94,7 +112,7 @@ final class ProblemFinder {
     this.clock = clock;
   }
 
-  /** Returns the problems, the most important ones first. */
+  /** Returns the problems, the most harmful ones first. */
   ListProblemsResponse find() throws InterruptedException {
     NodeQuestions.Answers answers = nodes.sites("");
     Optional<QueueTally> tally = queue.scans().tally(Selection.getDefaultInstance(), COUNT_TIMEOUT);
@@ -105,6 +123,7 @@ final class ProblemFinder {
     addSites(answers, tally, problems);
     tally.flatMap(ProblemFinder::unsigned).ifPresent(problems::add);
     addActions(problems);
+    addSenders(problems);
     addSuspensions(tally, problems);
     addDomains(problems);
     addWebhooks(problems);
@@ -115,6 +134,11 @@ final class ProblemFinder {
                 .sorted(
                     Comparator.comparingInt(
                             (Problem problem) -> SEVERITIES.indexOf(problem.getSeverity()))
+                        .thenComparingInt(
+                            problem ->
+                                HARMFUL.contains(problem.getKind())
+                                    ? HARMFUL.indexOf(problem.getKind())
+                                    : HARMFUL.size())
                         .thenComparing(Comparator.comparingLong(Problem::getDeliveries).reversed()))
                 .toList())
         .build();
@@ -142,7 +166,7 @@ final class ProblemFinder {
           problem(
                   CRITICAL,
                   "no-majority",
-                  "No leader for " + String.join(", ", leaderless) + ", so no mail is accepted",
+                  "The nodes have no majority, so no mail is accepted",
                   unreachable.isEmpty()
                       ? "an election is in progress"
                       : "not reachable: " + String.join(", ", unreachable),
@@ -160,10 +184,8 @@ final class ProblemFinder {
     return problem(
             WARNING,
             "shard-out",
-            "Mail in "
-                + shard
-                + " waits, because this shard has no majority; the other shards accept and deliver mail",
-            "its replicas are on "
+            "A part of the queue waits, because most of its nodes are missing; the other parts accept and deliver mail",
+            "this part is stored on "
                 + String.join(", ", replicas)
                 + (missing.isEmpty() ? "" : "; not reachable: " + String.join(", ", missing)),
             "start the missing nodes; if their disks are lost, run \"mailraft shards --recover "
@@ -194,7 +216,7 @@ final class ProblemFinder {
                     WARNING,
                     "node-down",
                     "Node " + node + " is down",
-                    "its lease has expired",
+                    "it has stopped answering the other nodes",
                     "start it; if it has lost its data, its log names the command that repairs it")
                 .setNode(node)
                 .build());
@@ -336,7 +358,7 @@ final class ProblemFinder {
                     last.source().isEmpty() ? "" : " from " + last.source(),
                     last.refused(),
                     last.refused() + last.delivered()),
-            category + ": " + view.lastRefusal(),
+            category.replace('_', ' ') + ": " + view.lastRefusal(),
             (isSilent
                     ? "check whether the receiver is down, or a firewall blocks this cluster; "
                     : "see the conversation with \"mailraft trace " + view.name() + "\"; ")
@@ -408,8 +430,24 @@ final class ProblemFinder {
           problem(
                   paused ? WARNING : INFO,
                   paused ? "source-blocked" : "automatic-action",
-                  "Automatic action %s for %s to %s"
-                      .formatted(action.rule().action().id(), target, action.site()),
+                  switch (action.rule().action()) {
+                    case PAUSE_SOURCE ->
+                        action.site()
+                            + " blocks the "
+                            + target
+                            + ", which is paused for this receiver";
+                    case SLOW_DOWN ->
+                        "The " + target + " to " + action.site() + " is sent more slowly";
+                    case CHANGE_ZONE ->
+                        "The "
+                            + target
+                            + " to "
+                            + action.site()
+                            + " continues in zone "
+                            + action.rule().zone().orElseThrow();
+                    case SUSPEND -> "The " + target + " to " + action.site() + " is paused";
+                    case ALERT, NOTHING -> action.site() + " has refused mail repeatedly";
+                  },
                   action.reply(),
                   "solve the cause with the receiver; then \"mailraft resume --site "
                       + action.site()
@@ -418,6 +456,40 @@ final class ProblemFinder {
               .setZone(action.zone())
               .setSite(action.site())
               .setSource(action.source())
+              .build());
+    }
+  }
+
+  private void addSenders(List<Problem> problems) {
+    for (StoredSenderAction action :
+        queue.senderActions().active().stream().limit(LISTED_MAX).toList()) {
+      String account = AccountIds.name(action.getAccount());
+      String finding =
+          switch (action.getTrigger()) {
+            case "volume" -> " sends far more than usual";
+            case "complaints" -> " causes too many complaints";
+            default -> " causes too many bounces";
+          };
+      String consequence =
+          switch (action.getAction()) {
+            case "lower_priority" -> "; its mail has the priority low";
+            case "change_zone" -> "; its mail continues in zone " + action.getZone();
+            case "suspend" -> "; it was suspended";
+            default -> "";
+          };
+      problems.add(
+          problem(
+                  WARNING,
+                  "harmful-sender",
+                  "Account " + account + finding + consequence,
+                  action.getReason(),
+                  "see \"mailraft stats --account "
+                      + account
+                      + " --by receiver\"; \"mailraft resume --account "
+                      + account
+                      + " --reason TEXT\" ends the action")
+              .setSinceMillis(action.getSinceMillis())
+              .setAccount(account)
               .build());
     }
   }
@@ -457,7 +529,7 @@ final class ProblemFinder {
       case DOMAIN -> problem.setDomain(target.name()).build();
       case SITE -> problem.setSite(target.name()).build();
       case SOURCE -> problem.setSource(target.name()).build();
-      case ACCOUNT -> problem.build();
+      case ACCOUNT -> problem.setAccount(target.name()).build();
     };
   }
 

@@ -46,20 +46,19 @@ final class TrafficRates {
     }
     int wanted = request.getMinutes() == 0 ? MINUTES_DEFAULT : request.getMinutes();
     long first = TimeUnit.MILLISECONDS.toMinutes(clock.millis()) - TrafficHistory.MINUTES_MAX + 1;
-    List<Minute> day = day(request, first);
+    List<Minute> hour = hour(request, first);
     int skipped = TrafficHistory.MINUTES_MAX - wanted;
     GetTrafficResponse.Builder response =
         GetTrafficResponse.newBuilder()
             .setFromMillis(TimeUnit.MINUTES.toMillis(first + skipped))
-            .setDay(sum(day))
-            .setLast(last(day.get(day.size() - 2), day.getLast()))
+            .setLast(last(hour.get(hour.size() - 2), hour.getLast()))
             .setKnownSinceMillis(
                 Math.max(queue.traffic().sinceMillis(), TimeUnit.MINUTES.toMillis(first)));
-    day.stream().skip(skipped).map(TrafficRates::message).forEach(response::addMinutes);
+    hour.stream().skip(skipped).map(TrafficRates::message).forEach(response::addMinutes);
     return response.build();
   }
 
-  private List<Minute> day(GetTrafficRequest request, long first) {
+  private List<Minute> hour(GetTrafficRequest request, long first) {
     String zone = request.getZone();
     if (request.getSite().isEmpty()) {
       return queue
@@ -69,7 +68,7 @@ final class TrafficRates {
     }
     // The results name hosts, and a site can have several.
     Set<String> hosts =
-        sites.views(nodes.sites(zone), zone, Duration.ofDays(1)).stream()
+        sites.views(nodes.sites(zone), zone, Duration.ofHours(1)).stream()
             .filter(view -> view.isNamed(request.getSite()))
             .flatMap(view -> view.hosts().stream())
             .collect(Collectors.toSet());
@@ -93,20 +92,6 @@ final class TrafficRates {
             current.deferred() + Math.round(before.deferred() * left),
             current.bounced() + Math.round(before.bounced() * left),
             before.incomplete() || current.incomplete()));
-  }
-
-  private static TrafficMinute sum(List<Minute> minutes) {
-    return message(
-        minutes.stream()
-            .reduce(
-                new Minute(0, 0, 0, 0, false),
-                (a, b) ->
-                    new Minute(
-                        a.accepted() + b.accepted(),
-                        a.delivered() + b.delivered(),
-                        a.deferred() + b.deferred(),
-                        a.bounced() + b.bounced(),
-                        a.incomplete() || b.incomplete())));
   }
 
   private static TrafficMinute message(Minute minute) {

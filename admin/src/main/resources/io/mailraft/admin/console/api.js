@@ -3,9 +3,7 @@
 function search(parameters) {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) {
-    if (value !== undefined && value !== "" && value !== 0) {
-      query.set(name, value);
-    }
+    [value].flat().filter((item) => item !== undefined && item !== "" && item !== 0).forEach((item) => query.append(name, item));
   }
   const text = query.toString();
   return text ? "?" + text : "";
@@ -16,10 +14,20 @@ const admin = (path, parameters = {}) => "/v1/admin/" + path.map(encodeURICompon
 /** Paths of all calls that the console uses. */
 export const paths = {
   session: () => "/v1/session",
+  signInMethods: () => "/console/sign-in.json",
   whoAmI: () => admin(["whoami"]),
   status: () => admin(["status"]),
   problems: () => admin(["problems"]),
   traffic: (parameters) => admin(["traffic"], parameters),
+  statistics: (parameters) => admin(["statistics"], parameters),
+  statisticsCsv: (parameters) => admin(["statistics", "export"], parameters),
+  logSearch: () => admin(["log", "search"]),
+  quotas: (parameters) => admin(["quotas"], parameters),
+  node: (name, action) => admin(["nodes", name, action]),
+  testMessages: () => admin(["test-messages"]),
+  content: (id) => admin(["messages", id, "content"]),
+  sessions: () => admin(["sessions"]),
+  endSessions: () => admin(["sessions", "end"]),
   sites: (parameters) => admin(["sites"], parameters),
   queue: (parameters) => admin(["queue"], parameters),
   deliveries: () => admin(["deliveries"]),

@@ -8,11 +8,28 @@ import { link, useRoute } from "./router.js";
 import { pageOf } from "./routes.js";
 import { Cluster, Empty, Field, Problem, clean, html, useAction } from "./ui.js";
 
-const MENU = [["Overview", []], ["Queue", ["queue"]], ["Messages", ["messages"]], ["Sites", ["sites"]], ["Domains", ["domains"]], ["Settings", ["settings"]]];
+const MENU = [
+  ["Overview", []],
+  ["Deliverability", ["deliverability"]],
+  ["Queue", ["queue"]],
+  ["Messages", ["messages"]],
+  ["Sending", ["sites"]],
+  ["Domains", ["domains"]],
+  ["Settings", ["settings"]],
+];
 
 const NO_STATUS = { cluster: "", node: "", nodes: [], zones: [], suspensions: [], actions: [] };
 const THEMES = { auto: "light", light: "dark", dark: "auto" };
 const LOGIN = "#login=";
+const FAILED = "#failed=";
+
+/** Why single sign-on has failed, by the word in the address. */
+const FAILURES = {
+  role: "None of your groups has a role in this cluster. Ask its administrator.",
+  refused: "The identity provider has refused the sign-in.",
+  expired: "The sign-in has taken too long, or was begun in another browser. Try again.",
+  error: "Single sign-on does not work at present. The log of the node has the cause.",
+};
 
 function ThemeButton() {
   const [theme, setTheme] = useState(document.documentElement.dataset.theme ?? "auto");
@@ -37,14 +54,15 @@ function Header({ entry, user, cluster }) {
   const signOut = () => remove(paths.session()).finally(() => location.reload());
   return html`
     <header class="top">
-      <a class="brand" href="#/">Mailraft <span>${cluster}</span></a>
+      <a class="brand" href="#/">Mailraft <span>${cluster === "mailraft" ? "" : cluster}</span></a>
       <nav aria-label="Pages">
         ${MENU.map(([text, path]) => html`<a href=${link(path)} aria-current=${text === entry ? "page" : undefined}>${text}</a>`)}
       </nav>
       <${SearchForm} label="Find a message" shortcut />
       <div class="tools">
         <${LiveState} /> <${ThemeButton} />
-        <button type="button" class="quiet" title=${`Signed in as ${clean(user.name)}`} onClick=${signOut}>Sign out</button>
+        <span class="user muted" title=${`Signed in as ${clean(user.name)}`}>${clean(user.name).replace(/: \w+$/, "")}</span>
+        <button type="button" class="quiet" onClick=${signOut}>Sign out</button>
       </div>
     </header>
   `;
@@ -72,6 +90,7 @@ class ErrorBoundary extends Component {
 function Console({ user }) {
   const route = useRoute();
   const status = useCall(paths.status(), true);
+  const isSample = useCall(paths.statistics({ fromMillis: 1, toMillis: 2 })).data?.sample;
   const main = useRef();
   const address = route.path.join("/");
   const [Page, entry] = pageOf(route.path) ?? [NotFound, ""];
@@ -108,6 +127,7 @@ function Console({ user }) {
       <${Header} entry=${entry} user=${user} cluster=${cluster.cluster} />
       <main ref=${main} id="main" tabindex="-1">
         <${Problem} error=${status.error} />
+        ${isSample && html`<p class="notice sample" role="status"><b>Sample data.</b> The figures of earlier hours and days are invented.</p>`}
         ${cluster.outdated && html`<div class="notice warn" role="status">The data of this node can be outdated: ${clean(cluster.outdated)}. Open the console of another node.</div>`}
         <${ErrorBoundary} key=${address}><${Page} route=${route} name=${route.path[1]} /><//>
       </main>
@@ -121,6 +141,7 @@ function SignIn({ failure, onDone }) {
   const [link, setLink] = useState("");
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
+  const methods = useCall(paths.signInMethods()).data ?? {};
   const { running, error, run } = useAction();
   const submit = (action) => async (event) => {
     event.preventDefault();
@@ -131,17 +152,21 @@ function SignIn({ failure, onDone }) {
   return html`
     <main class="sign-in">
       <h1>Mailraft</h1>
-      <p>To sign in, run this command on a node, and open the link that it prints:</p>
+      ${methods.singleSignOn && html`<p><a class="button" href=${methods.singleSignOn}>Continue with single sign-on</a></p>`}
+      <p>${methods.singleSignOn ? "Or run" : "To sign in, run"} this command on a node, and open the link that it prints:</p>
       <pre>mailraft account login</pre>
       <form onSubmit=${submit(() => signIn(link.trim().split(LOGIN).at(-1)))}>
         <${Field} label="Or paste the link" value=${link} onInput=${setLink} required />
         <button disabled=${running}>Sign in</button>
       </form>
-      <form onSubmit=${submit(() => signInWithPassword(name, password))}>
-        <${Field} label="Or use an account" value=${name} onInput=${setName} autocomplete="username" required />
-        <${Field} label="Password" type="password" value=${password} onInput=${setPassword} autocomplete="current-password" required />
-        <button disabled=${running}>Sign in</button>
-      </form>
+      ${methods.passwords &&
+      html`
+        <form onSubmit=${submit(() => signInWithPassword(name, password))}>
+          <${Field} label="Or use an account" value=${name} onInput=${setName} autocomplete="username" required />
+          <${Field} label="Password" type="password" value=${password} onInput=${setPassword} autocomplete="current-password" required />
+          <button disabled=${running}>Sign in</button>
+        </form>
+      `}
       <${Problem} error=${error ?? failure} />
     </main>
   `;
@@ -149,6 +174,11 @@ function SignIn({ failure, onDone }) {
 
 /** Uses the token in the address, if there is one. The token works once, so it is removed. */
 async function redeemLoginLink() {
+  if (location.hash.startsWith(FAILED)) {
+    const why = location.hash.slice(FAILED.length);
+    history.replaceState(null, "", "#/");
+    throw new Error(FAILURES[Object.hasOwn(FAILURES, why) ? why : "error"]);
+  }
   if (!location.hash.startsWith(LOGIN)) {
     return;
   }

@@ -9,7 +9,13 @@ const SPAN_MIN_SECONDS = 300;
 /** uPlot is a classic script, so it is a global variable. */
 const { uPlot } = window;
 
-function options(series, width, colors, onCursor) {
+const DAY = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", timeZone: "UTC" });
+const DAY_STEPS = [1, 2, 7, 14, 30, 60, 120].map((days) => days * 86400);
+
+const DAY_MILLIS = 86400000;
+const timeText = (millis, days) => (!days ? clock(millis) : millis + DAY_MILLIS > Date.now() ? "today so far" : new Date(millis).toISOString().slice(0, 10));
+
+function options(series, days, width, colors, onCursor) {
   const axis = {
     stroke: colors("--muted"),
     grid: { stroke: colors("--line"), width: 1 },
@@ -20,14 +26,16 @@ function options(series, width, colors, onCursor) {
     width,
     height: HEIGHT,
     legend: { show: false },
-    padding: [8, 18, 0, 0],
+    padding: [8, 24, 0, 0],
     cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false } },
     scales: {
-      x: { range: (_, min, max) => [Math.min(min, max - SPAN_MIN_SECONDS), max] },
+      x: { time: !days, range: (_, min, max) => [Math.min(min, max - SPAN_MIN_SECONDS), max] },
       y: { range: (_, __, max) => [0, Math.max(4, max * 1.1)] },
     },
     axes: [
-      { ...axis, size: 28, space: 70, values: (_, times) => times.map((time) => clock(time * 1000).slice(-5)) },
+      days
+        ? { ...axis, size: 28, space: 70, incrs: DAY_STEPS, values: (_, times) => times.map((time) => DAY.format(time * 1000)) }
+        : { ...axis, size: 28, space: 70, values: (_, times) => times.map((time) => clock(time * 1000).slice(-5)) },
       { ...axis, size: 48, space: 40, values: (_, values) => values.map((value) => (Number.isInteger(value) ? compact(value) : "")) },
     ],
     series: [
@@ -48,9 +56,10 @@ function options(series, width, colors, onCursor) {
  *
  * @param label what the chart shows, for screen readers and the table
  * @param times Unix milliseconds, in ascending order
+ * @param days whether the times are days of UTC
  * @param series objects with `label`, `color` (name of a CSS variable), `values`, and optionally `fill`
  */
-export function Chart({ label, times, series }) {
+export function Chart({ label, times, days = false, series }) {
   const element = useRef();
   const plot = useRef();
   const [index, setIndex] = useState();
@@ -69,7 +78,7 @@ export function Chart({ label, times, series }) {
       probe.style.color = style.getPropertyValue(name);
       return getComputedStyle(probe).color;
     };
-    plot.current = new uPlot(options(series, element.current.clientWidth, colors, setIndex), latest.current, element.current);
+    plot.current = new uPlot(options(series, days, element.current.clientWidth, colors, setIndex), latest.current, element.current);
     probe.remove();
     const resize = new ResizeObserver(([entry]) => plot.current.setSize({ width: entry.contentRect.width, height: HEIGHT }));
     resize.observe(element.current);
@@ -77,7 +86,7 @@ export function Chart({ label, times, series }) {
       resize.disconnect();
       plot.current.destroy();
     };
-  }, [names, theme]);
+  }, [names, days, theme]);
   useEffect(() => plot.current.setData(latest.current), [data.flat().join()]);
   useEffect(() => {
     const update = () => setTheme((last) => last + 1);
@@ -103,19 +112,19 @@ export function Chart({ label, times, series }) {
             `,
           )}
         </span>
-        <span class="muted">${times.length > 0 && clock(times[shown])}</span>
+        <span class="muted">${times.length > 0 && timeText(times[shown], days)}</span>
       </figcaption>
       <div ref=${element} class="plot" role="img" aria-label=${`${label}. The table below has the numbers.`}></div>
       <details>
         <summary>Table</summary>
-        <${NumberTable} label=${label} times=${times} series=${series} />
+        <${NumberTable} label=${label} times=${times} days=${days} series=${series} />
       </details>
     </figure>
   `;
 }
 
 /** Sums of the values in at most 30 steps. */
-function NumberTable({ label, times, series }) {
+function NumberTable({ label, times, days, series }) {
   const step = Math.ceil(times.length / TABLE_ROWS);
   const starts = times.map((_, index) => index).filter((index) => index % step === 0);
   return html`
@@ -131,9 +140,9 @@ function NumberTable({ label, times, series }) {
           ${starts.map(
             (start) => html`
               <tr>
-                <td>${clock(times[start])}</td>
+                <td>${timeText(times[start], days)}</td>
                 ${series.map(
-                  (item) => html`<td class="number">${number(combine(item, item.values.slice(start, start + step)))}</td>`,
+                  (item) => html`<td class="number">${number(item.values.slice(start, start + step).reduce((sum, value) => sum + value, 0))}</td>`,
                 )}
               </tr>
             `,
@@ -143,6 +152,3 @@ function NumberTable({ label, times, series }) {
     </div>
   `;
 }
-
-/** Counts are added; of levels, like open connections, the highest is shown. */
-const combine = (item, values) => (item.level ? Math.max(...values) : values.reduce((sum, value) => sum + value, 0));

@@ -21,7 +21,7 @@ const WITHOUT_FILTER = ["retry", "release"];
 
 const ENDED = ["done", "stopped", "failed"];
 
-export function OperationButtons({ selection, onDone }) {
+export function OperationButtons({ selection, onDone, children }) {
   const [kind, setKind] = useState();
   const allowed = useRole("OPERATE");
   const empty = Object.keys(selection).length === 0;
@@ -36,7 +36,7 @@ export function OperationButtons({ selection, onDone }) {
           <button type="button" disabled=${empty && !WITHOUT_FILTER.includes(name)} onClick=${() => setKind(name)}>${text}</button>
         `,
       )}
-      ${empty && html`<span class="muted">The other operations need a filter.</span>`}
+      ${empty && html`<span class="muted">The other operations need a filter.</span>`} ${children}
     </div>
     ${kind &&
     html`<${OperationDialog}
@@ -50,8 +50,8 @@ export function OperationButtons({ selection, onDone }) {
   `;
 }
 
-/** Button that moves the deliveries of a selection to another zone. */
-export function MoveButton({ text, selection, onDone }) {
+/** Button for one operation on the deliveries of a selection. */
+export function OperationButton({ kind, text, selection, onDone }) {
   const [open, setOpen] = useState(false);
   const allowed = useRole("OPERATE");
   const close = () => {
@@ -62,7 +62,7 @@ export function MoveButton({ text, selection, onDone }) {
     allowed &&
     html`
       <button type="button" onClick=${() => setOpen(true)}>${text}</button>
-      ${open && html`<${OperationDialog} kind="move" selection=${selection} onClose=${close} />`}
+      ${open && html`<${OperationDialog} kind=${kind} selection=${selection} onClose=${close} />`}
     `
   );
 }
@@ -151,10 +151,10 @@ function OperationProgress({ id, title, onClose }) {
       <footer>
         ${state === "running" && html`<span class="muted">The operation continues if you close this window.</span>`}
         ${state === "running" && html`<button type="button" disabled=${running} onClick=${act(paths.stopOperation(id))}>Stop</button>`}
-        <button type="button" class="quiet" onClick=${close}>${open && state !== "running" ? "Cancel" : "Close"}</button>
+        <button type="button" class="quiet" onClick=${close}>${open && state !== "running" ? "Back" : "Close"}</button>
         ${(state === "ready" || state === "counting") &&
         html`
-          <button class="primary" disabled=${running || state !== "ready" || !call.data.matching}>
+          <button class="primary ${["cancel", "bounce"].includes(call.data.request.operation) ? "destructive" : ""}" disabled=${running || state !== "ready" || !call.data.matching}>
             ${title} ${state === "ready" ? plural(call.data.matching, "delivery", "deliveries") : ""}
           </button>
         `}

@@ -1,46 +1,110 @@
-// Problems that prevent or delay mail, each with its cause, its remedy and links to what is concerned.
-import { useContext } from "preact/hooks";
-import { MoveButton } from "./operations.js";
+// Problems that prevent or delay mail, each with its cause, and buttons and links that solve it.
+import { useContext, useState } from "preact/hooks";
+import { OperationButton } from "./operations.js";
+import { EndActionButton } from "./restrictions.js";
 import { link } from "./router.js";
 import { toSelection } from "./selection.js";
 import { SuspensionButton } from "./suspension.js";
 import { Cluster, Empty, Text, Time, html, plural, toneOf, useSteadyRows } from "./ui.js";
 
+/** Number of problems that are unfolded at first, so that the rest of the page stays in view. */
+const UNFOLDED = 3;
+
+/** Number of choices that the browser remembers. */
+const CHOICES_MAX = 100;
+
 const identity = (problem) =>
-  [problem.kind, problem.zone, problem.site, problem.source, problem.domain, problem.node, problem.kind === "notice" && problem.text].join("|");
+  [problem.kind, problem.zone, problem.site, problem.source, problem.domain, problem.node, problem.account, (problem.kind === "notice" || problem.account) && problem.text].join("|");
 
 export function ProblemList({ problems }) {
   const [rows, hover] = useSteadyRows(problems, identity);
+  const [choices, setChoices] = useState(() => new Map(JSON.parse(sessionStorage.getItem("unfolded") ?? "[]")));
+  const choose = (key, open) => {
+    const next = new Map([...choices, [key, open]].slice(-CHOICES_MAX));
+    sessionStorage.setItem("unfolded", JSON.stringify([...next]));
+    setChoices(next);
+  };
   if (rows.length === 0) {
     return html`<${Empty}>No problems.<//>`;
   }
   return html`
     <ul class="problems" ...${hover}>
-      ${rows.map((problem) => html`<${ProblemItem} key=${identity(problem)} problem=${problem} />`)}
+      ${rows.map((problem, index) => {
+        const key = identity(problem);
+        const open = choices.get(key) ?? index < UNFOLDED;
+        return html`<${ProblemItem} key=${key} problem=${problem} open=${open} onToggle=${() => choose(key, !open)} />`;
+      })}
     </ul>
   `;
 }
 
-function ProblemItem({ problem }) {
-  const { suspensions } = useContext(Cluster);
-  const target = suspensionOf(problem);
-  const isSuspended = suspensions.some((item) => item.kind === target?.kind && item.name === target?.name);
+/** Advice for problems whose remedy in the API is a command for which the console has a button. */
+const ADVICE = {
+  "source-blocked": "Ask the receiver or the blocklist to remove the address. Then end the block.",
+  "site-refuses": "",
+  "automatic-action": "",
+  "harmful-sender": "Receivers judge all mail of the same addresses by these rates.",
+  "signing-failed": "Solve the cause, and then retry the mail.",
+  "zone-unserved": "Start its nodes, resume its sources, or move its mail.",
+  "domain-check": "",
+  suspended: "",
+  webhook: "Correct the application, and then retry on the page of the webhooks.",
+};
+
+const sentence = (text) => text.replace(/^./, (first) => first.toUpperCase());
+
+function ProblemItem({ problem, open, onToggle }) {
+  const isSilent = problem.kind === "site-refuses" && problem.text.includes("cannot be reached");
+  const advice = isSilent ? "Check whether the receiver is down, or a firewall blocks this cluster." : (ADVICE[problem.kind] ?? problem.remedy);
+  const isReply = ["source-blocked", "site-refuses", "automatic-action", "signing-failed", "webhook"].includes(problem.kind);
   return html`
     <li class="${toneOf(problem.severity)} ${problem.gone ? "gone" : ""}">
       <h3>
-        <span class="state ${toneOf(problem.severity)}">${problem.gone ? "solved" : problem.severity}</span> <${Text} value=${problem.text} />
+        <button type="button" class="fold" aria-expanded=${open} onClick=${onToggle}>
+          <span class="state ${toneOf(problem.severity)}">${problem.gone ? "solved" : problem.severity}</span> <${Text} value=${problem.text} />
+        </button>
       </h3>
-      ${problem.cause && html`<p><${Text} class="reply" value=${problem.cause} /></p>`}
-      ${problem.remedy && html`<p>${problem.remedy}</p>`}
-      <p class="actions">
-        ${problem.sinceMillis > 0 && html`<span class="muted">Started <${Time} at=${problem.sinceMillis} /></span>`}
-        ${hasDeliveries(problem) && html`<a href=${link(["deliveries"], selectionOf(problem))}>${deliveriesText(problem)}</a>`}
-        ${pagesOf(problem).map(([text, href]) => html`<a href=${href}>${text}</a>`)}
-        ${canMove(problem) && html`<${MoveButton} text="Move mail" selection=${toSelection(selectionOf(problem))} />`}
-        ${target && (target.suspended || !isSuspended) && html`<${SuspensionButton} ...${target} />`}
-      </p>
+      ${open &&
+      html`
+        ${problem.cause && html`<p><${Text} class=${isReply ? "reply" : ""} value=${isReply ? problem.cause : sentence(problem.cause)} /></p>`}
+        ${advice && html`<p>${sentence(advice)}</p>`}
+        <div class="actions">
+          <${Remedies} problem=${problem} />
+          ${hasDeliveries(problem) && html`<a href=${link(["deliveries"], selectionOf(problem))}>${deliveriesText(problem)}</a>`}
+          ${pagesOf(problem).map(([text, href]) => html`<a href=${href}>${text}</a>`)}
+          ${problem.sinceMillis > 0 && html`<span class="muted">Started <${Time} at=${problem.sinceMillis} /></span>`}
+        </div>
+      `}
     </li>
   `;
+}
+
+function Remedies({ problem }) {
+  const { suspensions, reload } = useContext(Cluster);
+  const { kind, site, source, account } = problem;
+  const operation = (name, text) => html`<${OperationButton} kind=${name} text=${text} selection=${toSelection(selectionOf(problem))} />`;
+  const suspension = (scope, name) =>
+    html`<${SuspensionButton} kind=${scope} name=${name} suspended=${suspensions.some((item) => item.kind === scope && item.name === name)} onDone=${reload} />`;
+  const end = (text) => html`<${EndActionButton} site=${site} source=${source} account=${account} text=${text} onDone=${reload} />`;
+  switch (kind) {
+    case "source-blocked":
+      // The operating system chooses the address of a source that is named after its node.
+      return [end("End block"), operation("move", "Move mail"), suspension("source", source.replace(/^node /, ""))];
+    case "site-refuses":
+      return [operation("move", "Move mail"), operation("hold", "Hold mail"), suspension("site", site)];
+    case "automatic-action":
+      return site ? end("End action") : suspension("zone", problem.zone);
+    case "harmful-sender":
+      return [suspension("account", account), end("End action")];
+    case "signing-failed":
+      return operation("retry", "Retry mail");
+    case "zone-unserved":
+      return operation("move", "Move mail");
+    case "suspended":
+      return ["zone", "domain", "site", "source", "account"].filter((scope) => problem[scope]).map((scope) => suspension(scope, problem[scope]));
+    default:
+      return null;
+  }
 }
 
 const REFUSALS = ["source-blocked", "site-refuses", "automatic-action"];
@@ -51,43 +115,27 @@ const hasDeliveries = ({ kind, deliveries }) => deliveries > 0 || REFUSALS.inclu
 const deliveriesText = ({ deliveries }) =>
   deliveries > 0 ? `${plural(deliveries, "delivery", "deliveries")} waiting` : "Waiting deliveries";
 
-/** Another zone has other addresses. */
-const canMove = ({ kind }) => ["source-blocked", "site-refuses", "zone-unserved"].includes(kind);
-
 /** Filters that select the deliveries that wait because of a problem. */
-const selectionOf = ({ zone, site, source, kind, domain }) => ({
+const selectionOf = ({ zone, site, source, kind, domain, account }) => ({
   zone,
   site,
+  account,
   // Mail that waits because all sources are blocked has no source any more.
   source: site ? "" : source,
   domain: kind === "domain-check" ? "" : domain,
   category: kind === "signing-failed" ? "signing_failed" : "",
 });
 
-function pagesOf({ kind, zone, site, domain }) {
-  if (kind === "domain-check" && domain) {
-    return [["Check result", link(["domains", domain])]];
-  }
-  if (kind === "webhook") {
-    return [["Webhooks", link(["settings", "webhooks"])]];
-  }
-  const pages = [];
-  if (site) {
-    pages.push(["Site details", link(["sites", site], { zone })]);
-  } else if (zone) {
-    pages.push(["Zone details", link(["zones", zone])]);
-  }
-  return pages;
-}
-
-/** Returns what can be suspended or resumed because of a problem. */
-function suspensionOf({ kind, zone, domain, site, source }) {
-  if (kind === "source-blocked" && source) {
-    return { kind: "source", name: source, suspended: false };
-  }
-  if (kind === "suspended") {
-    const [scope, name] = Object.entries({ zone, domain, site, source }).find(([, value]) => value) ?? [];
-    return scope && { kind: scope, name, suspended: true };
-  }
-  return undefined;
+function pagesOf({ kind, zone, site, source, domain, account, node }) {
+  return [
+    [kind === "domain-check", "Check result", ["domains", domain]],
+    [kind === "webhook", "Webhooks", ["settings", "webhooks"]],
+    [site, "Receiver", ["receivers", site]],
+    [source && !source.startsWith("node "), "Source", ["sources", source]],
+    [account, "Account", ["accounts", account]],
+    [node, "Node", ["nodes", node]],
+    [zone && !site, "Zone", ["zones", zone]],
+  ]
+    .filter(([applies]) => applies)
+    .map(([, text, path]) => [text, link(path)]);
 }

@@ -1,27 +1,37 @@
 // All pages of the console. ConsoleTest opens each of them.
+import { Account } from "./pages/account.js";
+import { Deliverability } from "./pages/deliverability.js";
 import { Deliveries } from "./pages/deliveries.js";
 import { Domain, Domains } from "./pages/domains.js";
 import { Message } from "./pages/message.js";
 import { Messages } from "./pages/messages.js";
+import { Node, Nodes } from "./pages/nodes.js";
 import { Operations } from "./pages/operations.js";
 import { Overview } from "./pages/overview.js";
 import { Queue } from "./pages/queue.js";
 import { SETTINGS, Settings } from "./pages/settings.js";
-import { Site, Sites } from "./pages/sites.js";
+import { Receiver, Sites } from "./pages/sites.js";
+import { Source, Sources } from "./pages/sources.js";
 import { Zone, Zones } from "./pages/zones.js";
 
 /** Pages by their address, with the entry of the menu that contains them. The page gets the part "*" as its `name`. */
 export const ROUTES = new Map([
   ["", [Overview, "Overview"]],
+  ["deliverability", [Deliverability, "Deliverability"]],
+  ["receivers/*", [Receiver, "Deliverability"]],
+  ["accounts/*", [Account, "Deliverability"]],
   ["queue", [Queue, "Queue"]],
   ["deliveries", [Deliveries, "Queue"]],
   ["operations", [Operations, "Queue"]],
   ["messages", [Messages, "Messages"]],
   ["messages/*", [Message, "Messages"]],
-  ["sites", [Sites, "Sites"]],
-  ["sites/*", [Site, "Sites"]],
-  ["zones", [Zones, "Sites"]],
-  ["zones/*", [Zone, "Sites"]],
+  ["sites", [Sites, "Sending"]],
+  ["sources", [Sources, "Sending"]],
+  ["sources/*", [Source, "Sending"]],
+  ["nodes", [Nodes, "Sending"]],
+  ["nodes/*", [Node, "Sending"]],
+  ["zones", [Zones, "Sending"]],
+  ["zones/*", [Zone, "Sending"]],
   ["domains", [Domains, "Domains"]],
   ["domains/*", [Domain, "Domains"]],
   ["settings", [Settings, "Settings"]],

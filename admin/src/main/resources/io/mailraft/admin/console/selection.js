@@ -1,13 +1,13 @@
 // Selections of deliveries, as filters in the address of the page.
 import { useContext, useState } from "preact/hooks";
 import { changeFilters } from "./router.js";
-import { Cluster, Text, clean, html, words } from "./ui.js";
+import { Cluster, Text, clean, html, stateText, words } from "./ui.js";
 
 /** Name of the filter in the address, field of the selection in the API, label, and example. */
 const FILTERS = [
   ["zone", "zones", "Zone", "bulk"],
   ["domain", "domains", "Domain", "example.com"],
-  ["site", "sites", "Site", "mx.example.com"],
+  ["site", "sites", "Receiver", "mx.example.com"],
   ["source", "sources", "Source", "192.0.2.10"],
   ["account", "accounts", "Account", "shop"],
   ["sender", "senders", "Sender", "shop@example.com"],
@@ -39,7 +39,7 @@ export function toSelection(filters) {
 /** Returns the selection of the API for the address of a page. */
 export const selectionOf = (query) => toSelection(Object.fromEntries(FILTERS.map(([name]) => [name, query.getAll(name)])));
 
-const valueText = (field, value) => (field === "categories" ? words(value) : value);
+const valueText = (field, value) => (field === "categories" ? words(value) : field === "states" ? stateText(value) : value);
 
 /** Returns the filters that a selection of the API has, as pairs of label and value. */
 export const describe = (selection) =>
@@ -51,10 +51,10 @@ export function FilterBar({ query }) {
   const [name, setName] = useState("domain");
   const [value, setValue] = useState("");
   const example = FILTERS.find(([item]) => item === name)[3];
-  const suggestions = { zone: zones.map((zone) => zone.name), state: STATES }[name] ?? [];
+  const suggestions = { zone: zones.map((zone) => zone.name), state: STATES.map(stateText) }[name] ?? [];
   const add = (event) => {
     event.preventDefault();
-    const text = value.trim();
+    const text = STATES.find((state) => name === "state" && stateText(state) === value.trim()) ?? value.trim();
     changeFilters({ [name]: SINGLE.has(FILTERS.find(([item]) => item === name)[1]) ? text : [...new Set([...query.getAll(name), text])] });
     setValue("");
   };
@@ -67,7 +67,7 @@ export function FilterBar({ query }) {
               ${label} <b><${Text} value=${valueText(field, item)} /></b>
               <button
                 type="button"
-                aria-label=${`Remove filter ${label} ${clean(item)}`}
+                aria-label=${`Remove filter ${label} ${clean(valueText(field, item))}`}
                 onClick=${() => changeFilters({ [filter]: query.getAll(filter).filter((other) => other !== item) })}
               >
                 ✕

@@ -30,6 +30,7 @@ const DETAILS = [
   ["zone", "Zone"],
   ["node", "Node"],
   ["source", "Source"],
+  ["receiver", "Receiver"],
   ["tls", "TLS"],
   ["tlsPolicy", "TLS policy"],
   ["signature", "DKIM"],
@@ -43,13 +44,17 @@ const DETAILS = [
   ["notification", "Notification"],
 ];
 
-export const Timeline = ({ events }) => html`
+/** The TLS of an attempt is an object. */
+const detail = (value) => (typeof value === "object" ? Object.values(value).join(", ") : value);
+
+/** @param recipients whether each event names its recipient */
+export const Timeline = ({ events, recipients }) => html`
   <ol class="timeline">
-    ${events.map((event, index) => html`<${Entry} event=${event} before=${events[index - 1]} />`)}
+    ${events.map((event, index) => html`<${Entry} event=${event} before=${events[index - 1]} recipient=${recipients && event.recipient} />`)}
   </ol>
 `;
 
-function Entry({ event, before }) {
+function Entry({ event, before, recipient }) {
   const time = Date.parse(event.time);
   const details = DETAILS.filter(([field]) => event[field] !== undefined && event[field] !== "");
   return html`
@@ -60,6 +65,7 @@ function Entry({ event, before }) {
       <div>
         <p>
           <b>${(TITLES[event.type] ?? (() => event.type))(event)}</b>
+          ${recipient && html` for <${Text} value=${recipient} />`}
           ${event.category && html` <span class="muted">${words(event.category)}</span>`}
           ${event.next && html` <span class="muted">· next attempt at ${clock(Date.parse(event.next))}</span>`}
         </p>
@@ -69,7 +75,7 @@ function Entry({ event, before }) {
           <details>
             <summary>Details</summary>
             <dl class="facts">
-              ${details.map(([field, label]) => html`<div><dt>${label}</dt><dd><${Text} value=${event[field]} /></dd></div>`)}
+              ${details.map(([field, label]) => html`<div><dt>${label}</dt><dd><${Text} value=${detail(event[field])} /></dd></div>`)}
             </dl>
             ${event.millis && html`<${Phases} millis=${event.millis} />`}
           </details>

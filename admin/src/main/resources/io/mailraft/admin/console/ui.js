@@ -1,5 +1,5 @@
 // Common parts of the pages: text, numbers, times, tables, dialogs.
-import { createContext, h } from "preact";
+import { cloneElement, createContext, h, toChildArray } from "preact";
 import { useContext, useEffect, useId, useRef, useState } from "preact/hooks";
 import htm from "htm";
 
@@ -113,6 +113,7 @@ export function Age({ since }) {
 const TONES = {
   delivered: "good",
   sending: "good",
+  up: "good",
   signing: "good",
   active: "good",
   pass: "good",
@@ -126,9 +127,17 @@ const TONES = {
   warning: "warn",
   stopped: "warn",
   held: "warn",
+  alert: "warn",
+  restricted: "warn",
+  draining: "warn",
+  unknown: "warn",
+  blocked: "bad",
+  down: "bad",
+  sick: "bad",
   bounced: "bad",
   expired: "bad",
   suspended: "bad",
+  "source blocked": "warn",
   disabled: "bad",
   fail: "bad",
   failed: "bad",
@@ -138,10 +147,13 @@ const TONES = {
 
 export const toneOf = (state) => TONES[state] ?? "plain";
 
-export const State = ({ value }) => html`<span class="state ${toneOf(value)}">${value}</span>`;
+/** Returns the word for a state of the API. */
+export const stateText = (state) => (state === "claimed" ? "in progress" : state);
+
+export const State = ({ value }) => html`<span class="state ${toneOf(value)}">${stateText(value)}</span>`;
 
 /** Category of a refusal: "rate_limited" as "rate limited". */
-export const words = (category) => String(category ?? "").replaceAll("_", " ");
+export const words = (category) => String(category ?? "").replaceAll("_", " ").replace(/\b(ip|dns|tls)\b/g, (word) => word.toUpperCase());
 
 // ---- Results of calls
 
@@ -190,10 +202,60 @@ export function useSteadyRows(rows, key, view = "") {
   return [last.current.rows, { onPointerEnter: start, onPointerLeave: end, onFocusIn: start, onFocusOut: end }];
 }
 
-/** Table that scrolls sideways on narrow screens. */
-export const Table = ({ label, children, ...properties }) => html`
-  <div class="table" role="group" aria-label=${label} tabindex="0" ...${properties}><table>${children}</table></div>
-`;
+/** Returns what a cell shows, in a form that can be compared: `data-sort`, a time, or its text. */
+function content(node) {
+  if (typeof node !== "object") {
+    return String(node);
+  }
+  const { "data-sort": key, at, since, value, children } = node.props;
+  const time = typeof at === "string" ? Date.parse(at) : (at ?? (since && -since));
+  return String(key ?? time ?? value ?? toChildArray(children).map(content).join("")).trim();
+}
+
+const TEXT_ORDER = new Intl.Collator("en", { numeric: true });
+
+function compare(one, other) {
+  const [first, second] = [one, other].map((text) => Number(text.replace(/[,%]/g, "")));
+  return Number.isNaN(first - second) ? TEXT_ORDER.compare(one, other) : first - second;
+}
+
+const withChildren = (node, change) => cloneElement(node, {}, change(toChildArray(node.props.children)));
+
+/** Rows from which a table shows their number. */
+const COUNTED_MIN = 6;
+
+/**
+ * Table that scrolls sideways on narrow screens. A click on a header sorts its rows.
+ *
+ * @param total number of all rows, if only some are shown
+ */
+export function Table({ label, total, children, ...properties }) {
+  const [order, setOrder] = useState();
+  const parts = toChildArray(children);
+  const count = toChildArray(parts.find((part) => part.type === "tbody").props.children).length;
+  const header = (cell, column) => {
+    if (cell.type !== "th" || count < 2) {
+      return cell;
+    }
+    const sign = order?.column === column ? order.sign : 0;
+    const sort = () => setOrder({ column, sign: sign ? -sign : cell.props.class?.includes("number") ? -1 : 1 });
+    const button = html`<button type="button" class="sort" onClick=${sort}>${cell.props.children}</button>`;
+    return cloneElement(cell, { "aria-sort": ["descending", undefined, "ascending"][sign + 1] }, button);
+  };
+  const key = (row) => content(toChildArray(row.props.children)[order.column] ?? "");
+  const shown = (part) => {
+    if (part.type === "thead") {
+      return withChildren(part, ([row]) => withChildren(row, (cells) => cells.map(header)));
+    }
+    return part.type === "tbody" && order ? withChildren(part, (rows) => rows.toSorted((one, other) => order.sign * compare(key(one), key(other)))) : part;
+  };
+  return html`
+    <div class="table" role="group" aria-label=${label} tabindex="0" ...${properties}>
+      <table>${parts.map(shown)}</table>
+      ${(total > count || count >= COUNTED_MIN) && html`<p class="count">${total > count ? `${number(count)} of ${plural(total, "row")}` : plural(count, "row")}</p>`}
+    </div>
+  `;
+}
 
 /** Header of a column with buttons. */
 export const ActionsHeader = () => html`<th><span class="visually-hidden">Actions</span></th>`;
@@ -273,11 +335,11 @@ export function Dialog({ title, onClose, onSubmit, children, wide = false }) {
 }
 
 /** Lowest row of a dialog: a button to leave it, and the one that submits its form. */
-export const DialogButtons = ({ submit, disabled, onClose, children }) => html`
+export const DialogButtons = ({ submit, disabled, destructive, onClose, children }) => html`
   <footer>
     ${children}
-    <button type="button" class="quiet" onClick=${onClose}>Cancel</button>
-    <button class="primary" disabled=${disabled}>${submit}</button>
+    <button type="button" class="quiet" onClick=${onClose}>Back</button>
+    <button class="primary ${destructive ? "destructive" : ""}" disabled=${disabled}>${submit}</button>
   </footer>
 `;
 
@@ -287,8 +349,9 @@ export const DialogButtons = ({ submit, disabled, onClose, children }) => html`
  * @param text text of the button
  * @param label text for screen readers, if `text` is not enough
  * @param submit text of the button that runs the action
+ * @param destructive whether the action cannot be undone
  */
-export function DialogButton({ text, label, title = text, submit = text, tone, action, onDone, children }) {
+export function DialogButton({ text, label, title = text, submit = text, tone, destructive, action, onDone, children }) {
   const [open, setOpen] = useState(false);
   const { running, error, run } = useAction();
   const close = () => setOpen(false);
@@ -306,7 +369,7 @@ export function DialogButton({ text, label, title = text, submit = text, tone, a
       <${Dialog} title=${title} onClose=${close} onSubmit=${act}>
         ${children}
         <${Problem} error=${error} />
-        <${DialogButtons} submit=${submit} disabled=${running} onClose=${close} />
+        <${DialogButtons} submit=${submit} disabled=${running} destructive=${destructive} onClose=${close} />
       <//>
     `}
   `;
@@ -324,7 +387,7 @@ export function ReasonButton({ explanation, action, children, ...properties }) {
 }
 
 export const ReasonField = (properties) =>
-  html`<${Field} label="Reason" hint="For the audit log" required maxlength="700" autofocus ...${properties} />`;
+  html`<${Field} label="Reason" hint="Required, for the audit log" required maxlength="700" autofocus ...${properties} />`;
 
 /** Button that copies a text. */
 export function CopyButton({ text, label }) {

@@ -1,7 +1,7 @@
 // Why a delivery waits, until when, and what resolves it.
 import { useContext } from "preact/hooks";
 import { paths, post } from "./api.js";
-import { MoveButton } from "./operations.js";
+import { OperationButton } from "./operations.js";
 import { link } from "./router.js";
 import { SuspensionButton } from "./suspension.js";
 import { Cluster, ReasonButton, Text, Time, html, number, useRole, words } from "./ui.js";
@@ -9,6 +9,7 @@ import { Cluster, ReasonButton, Text, Time, html, number, useRole, words } from 
 /** Phases of a waiting delivery (docs/operate/queue-operations.md), with a title and the kinds of buttons and links that help. */
 const PHASES = {
   "retry time": ["Waits for its next attempt", "retry", "move"],
+  scheduled: ["Scheduled by its sender"],
   held: ["Held by an operator", "release"],
   poison: ["Held because nodes crashed or stalled during its attempts", "release"],
   suspect: ["Is attempted again after a node has crashed or stalled"],
@@ -23,7 +24,7 @@ const PHASES = {
   "source blocklisted": ["The site blocks the source address", "move", "site"],
   source: ["Waits for the node that owns its source address", "nodes"],
   "another node": ["Waits for another node", "nodes"],
-  "no leader": ["Waits for the election of a leader", "nodes"],
+  "no leader": ["Waits until a majority of the nodes is available", "nodes"],
   queued: ["Waits for its turn", "site"],
   claimed: ["In delivery"],
   routing: ["DNS lookup in progress"],
@@ -34,10 +35,13 @@ const PHASES = {
 
 const SENDING = "In delivery";
 
+/** Returns the title of a phase, or of a category of deferrals. */
+export const phaseTitle = (phase) => PHASES[phase]?.[0] ?? words(phase).replace(/^./, (first) => first.toUpperCase());
+
 /** The phase that says most: a claimed delivery also has the phase of its node. */
 const mainReason = (reasons) => reasons.find((reason) => reason.phase !== "claimed") ?? reasons[0];
 
-/** @param alone whether the panel is about the only waiting delivery of the message */
+/** @param alone whether the message has no other recipient */
 export function WaitingPanel({ id, delivery, alone, onDone }) {
   const reason = mainReason(delivery.reasons);
   const isPoison = delivery.reasons.some((each) => each.phase === "poison");
@@ -46,7 +50,7 @@ export function WaitingPanel({ id, delivery, alone, onDone }) {
   return html`
     <section class="waiting" aria-labelledby="waiting">
       <h2 id="waiting">${title}${delivery.nextMillis > 0 && html` <${Time} at=${delivery.nextMillis} />`}</h2>
-      ${!alone && html`<p><${Text} value=${delivery.recipient} /></p>`}
+      ${!alone && html`<p>To <${Text} value=${delivery.recipient} /></p>`}
       ${reason.phase !== "retry time" && html`<p><${Text} value=${reason.detail} /></p>`}
       ${delivery.ahead !== undefined &&
       html`<p>
@@ -56,6 +60,7 @@ export function WaitingPanel({ id, delivery, alone, onDone }) {
       ${delivery.reply && html`<p>${words(delivery.category)} <${Text} class="reply" value=${delivery.reply} /></p>`}
       <p class="actions">
         ${remedies.map((remedy) => html`<${Remedy} kind=${remedy} id=${id} delivery=${delivery} onDone=${onDone} />`)}
+        ${!remedies.includes("resume") && html`<${SuspensionButton} kind="domain" name=${delivery.domain} suspended=${false} onDone=${onDone} />`}
         <${CancelButton} id=${id} delivery=${delivery} onDone=${onDone} />
       </p>
       ${others.length > 0 &&
@@ -63,7 +68,7 @@ export function WaitingPanel({ id, delivery, alone, onDone }) {
         <details>
           <summary>${number(others.length)} more</summary>
           <ul>
-            ${others.map((other) => html`<li>${other.node && `${other.node}: `}${other.phase}: <${Text} value=${other.detail} /></li>`)}
+            ${others.map((other) => html`<li>${other.node && `${other.node}: `}${phaseTitle(other.phase)}: <${Text} value=${other.detail} /></li>`)}
           </ul>
         </details>
       `}
@@ -81,14 +86,14 @@ function Remedy({ kind, id, delivery, onDone }) {
     return html`<a href=${link(["settings", "document"])}>Cluster document</a>`;
   }
   if (kind === "nodes") {
-    return html`<a href="#/">Nodes</a>`;
+    return html`<a href=${link(["nodes"])}>Nodes</a>`;
   }
   if (!allowed) {
     return null;
   }
   if (kind === "move") {
     const selection = { messages: [id], recipients: [delivery.recipient] };
-    return html`<${MoveButton} text="Move to another zone" selection=${selection} onDone=${onDone} />`;
+    return html`<${OperationButton} kind="move" text="Move to another zone" selection=${selection} onDone=${onDone} />`;
   }
   if (kind === "resume") {
     const known = suspensions.filter(({ kind: scope, name }) => name === delivery[scope]);
@@ -117,6 +122,8 @@ function CancelButton({ id, delivery, onDone }) {
     html`
       <${ReasonButton}
         text="Cancel delivery"
+        title=${html`Cancel the delivery to <${Text} value=${delivery.recipient} />`}
+        destructive
         explanation="The recipient does not get the message, unless an attempt is in progress and succeeds. The sender gets no notification."
         action=${(reason) => post(paths.messageOperations(id), { operation: "cancel", seq: delivery.seq, reason })}
         onDone=${onDone}

@@ -6,6 +6,7 @@ import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
 import de.siegmar.fastcsv.reader.CsvRecordHandler;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.csv.FormulaEscapes;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;

@@ -3,6 +3,7 @@ package io.mailraft.api.suppression;
 import de.siegmar.fastcsv.writer.CsvWriter;
 import de.siegmar.fastcsv.writer.LineDelimiter;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.csv.FormulaEscapes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;

@@ -1,7 +1,9 @@
 package io.mailraft.config.document;
 
+import io.mailraft.config.feedback.DeliveryLogSettings;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.feedback.SenderRule;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.feedback.UnsubscribeSettings;
 import io.mailraft.config.hook.HookReader;
@@ -55,7 +57,10 @@ public final class ClusterDocumentReader {
             ReportSettings.read(root, zones.keySet()),
             UnsubscribeSettings.read(root.section("unsubscribe")),
             HookReader.read(root.section("hooks"), zones.keySet()),
-            RewritingReader.read(root.section("rewriting"), zones.keySet()));
+            RewritingReader.read(root.section("rewriting"), zones.keySet()),
+            SenderRule.read(root.section("senders"), zones.keySet()),
+            DeliveryLogSettings.read(root.section("deliveryLog")),
+            ConsoleSettings.read(root.section("console")));
     NextZoneCheck.check(settings, root);
     return settings;
   }

@@ -1,7 +1,9 @@
 package io.mailraft.config.document;
 
+import io.mailraft.config.feedback.DeliveryLogSettings;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.feedback.SenderRule;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.feedback.UnsubscribeSettings;
 import io.mailraft.config.hook.ContentCheck;
@@ -52,6 +54,9 @@ import java.util.stream.Stream;
  * @param unsubscribe one-click unsubscribe; empty if messages cannot name a list
  * @param hooks programs that decide about mail
  * @param rewriting changes of accepted mail
+ * @param senderRules what follows if the mail of an account harms the sources
+ * @param deliveryLog files with all events
+ * @param console how users sign in to the web console
  */
 public record ClusterDocumentSettings(
     Map<String, ZoneConfig> zones,
@@ -68,7 +73,10 @@ public record ClusterDocumentSettings(
     Optional<ReportSettings> reports,
     Optional<UnsubscribeSettings> unsubscribe,
     HookSettings hooks,
-    Rewriting rewriting) {
+    Rewriting rewriting,
+    List<SenderRule> senderRules,
+    DeliveryLogSettings deliveryLog,
+    ConsoleSettings console) {
   /** Default of {@code blocklistPause}. */
   public static final Duration BLOCKLIST_PAUSE = Duration.ofHours(6);
 
@@ -102,7 +110,10 @@ public record ClusterDocumentSettings(
         reports,
         unsubscribe,
         hooks,
-        rewriting);
+        rewriting,
+        senderRules,
+        deliveryLog,
+        console);
   }
 
   /** Returns the secrets that the document refers to, by the key that names them. */
@@ -147,6 +158,7 @@ public record ClusterDocumentSettings(
         .srs()
         .ifPresent(
             srs -> srs.secrets().forEach(name -> names.put("rewriting.srs.secret " + name, name)));
+    console.oidc().ifPresent(oidc -> names.put("console.oidc.secret", oidc.secret()));
     return names;
   }
 
@@ -167,7 +179,10 @@ public record ClusterDocumentSettings(
         Optional.empty(),
         Optional.empty(),
         HookSettings.NONE,
-        Rewriting.NONE);
+        Rewriting.NONE,
+        SenderRule.BUILT_IN,
+        DeliveryLogSettings.DEFAULT,
+        ConsoleSettings.DEFAULT);
   }
 
   /** Returns how the mail of a zone identifies its sender. */

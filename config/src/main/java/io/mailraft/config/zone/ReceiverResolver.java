@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -347,12 +348,26 @@ public final class ReceiverResolver {
    * @param hosts hosts of the site, at least one
    */
   public String siteName(List<String> hosts) {
+    return name(hosts, pattern -> narrowed(pattern, hosts));
+  }
+
+  /**
+   * Returns the name of a site in the statistics. Unlike {@link #siteName}, it is the same for all
+   * hosts under a wildcard.
+   *
+   * @param hosts hosts of the site, at least one
+   */
+  public String receiverName(List<String> hosts) {
+    return name(hosts, pattern -> pattern);
+  }
+
+  private String name(List<String> hosts, UnaryOperator<String> ofPattern) {
     String name =
         Stream.of(tables, List.of(profiles))
             .flatMap(some -> ReceiverTable.matching(some, hosts, true).stream())
             .map(rules -> rules.pattern().substring(Throttle.MX.length()))
             .findFirst()
-            .map(pattern -> narrowed(pattern, hosts))
+            .map(ofPattern)
             .orElseGet(() -> hosts.stream().min(Comparator.naturalOrder()).orElseThrow());
     return SitePattern.withPort(name, zone.port());
   }

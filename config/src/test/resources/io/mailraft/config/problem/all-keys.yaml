@@ -125,3 +125,18 @@ rewriting:
   copies:
     - { to: archive@example.com, zones: bulk, senderDomains: example.com, recipientDomains: example.net }
   footer: { text: Example Ltd, html: <p>Example Ltd</p>, zones: bulk, senderDomains: example.com, recipientDomains: example.net }
+senders:
+  automation:
+    - { when: complaints, above: 0.3%, within: 1d, minimum: 1000, do: change_zone, zone: bulk, for: 7d, except: [ann] }
+deliveryLog: { enabled: true, keep: 90d, maxBytes: 10GiB, hashAddresses: true }
+console:
+  passwords: false
+  oidc:
+    issuer: https://login.example.com
+    clientId: mailraft
+    secret: console
+    url: https://mail.example.com
+    scopes: [email, groups]
+    nameClaim: email
+    groupsClaim: groups
+    roles: { read: [support], operate: [postmasters], admin: [mail-admins] }

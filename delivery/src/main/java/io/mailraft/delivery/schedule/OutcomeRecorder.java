@@ -68,7 +68,8 @@ public final class OutcomeRecorder {
             text(activeClaim, reply),
             route.source(),
             route.host(),
-            route.details()));
+            route.details(),
+            activeClaim.domainClaims().receiver));
   }
 
   /**
@@ -98,7 +99,8 @@ public final class OutcomeRecorder {
             route.host(),
             route.details(),
             refusal.category(),
-            refusal.unknownRecipients().contains(activeClaim.claim().recipient())));
+            refusal.unknownRecipients().contains(activeClaim.claim().recipient()),
+            activeClaim.domainClaims().receiver));
   }
 
   /**
@@ -156,7 +158,13 @@ public final class OutcomeRecorder {
       report(
           activeClaim,
           new Outcome.Expired(
-              claim, text, route.source(), route.host(), route.details(), category));
+              claim,
+              text,
+              route.source(),
+              route.host(),
+              route.details(),
+              category,
+              activeClaim.domainClaims().receiver));
     } else {
       Optional<String> nextZone =
           claim.mayChangeZone() ? activeClaim.domainClaims().nextZone : Optional.empty();
@@ -183,7 +191,8 @@ public final class OutcomeRecorder {
               delay,
               route.details(),
               category,
-              nextZone));
+              nextZone,
+              activeClaim.domainClaims().receiver));
     }
   }
 

@@ -70,6 +70,12 @@ final class Site {
   private ReceiverPolicy policy;
   private ReceiverSettings settings;
 
+  /** Name of the site in the statistics. */
+  String receiver = "";
+
+  /** Number of the assignment for which {@link #receiver} was computed. */
+  int receiverPlanNumber = -1;
+
   /** Mail to the site in the last seconds. */
   final TrafficMeter traffic = new TrafficMeter(System.nanoTime());
 

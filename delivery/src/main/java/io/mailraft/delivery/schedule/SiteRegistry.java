@@ -398,6 +398,11 @@ final class SiteRegistry {
       domainClaims.route = Optional.of(site.route());
       domainClaims.settings = site.settings();
       domainClaims.nextZone = site.nextZone();
+      if (site.receiverPlanNumber != planNumber) {
+        site.receiverPlanNumber = planNumber;
+        site.receiver = plan.receivers().receiverName(site.route().hostNames());
+      }
+      domainClaims.receiver = site.receiver;
       domainClaims.watchedSite =
           site.settings()
               .get(ReceiverKey.AUTOMATION)
@@ -411,6 +416,7 @@ final class SiteRegistry {
   void onUnrouted(DomainClaims domainClaims) {
     domainClaims.settings = plan.receivers().withoutHosts(domainClaims.domain(), nodeSettings);
     domainClaims.nextZone = Optional.empty();
+    domainClaims.receiver = "";
     domainClaims.watchedSite = Optional.empty();
   }
 

@@ -30,7 +30,8 @@ class DeliveryMetricsTest {
             "250 2.0.0 ok",
             "192.0.2.1",
             "mx.d.example",
-            Optional.empty()),
+            Optional.empty(),
+            "mx.d.example"),
         Duration.ofMillis(3));
   }
 

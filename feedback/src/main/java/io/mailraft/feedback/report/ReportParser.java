@@ -1,31 +1,16 @@
 package io.mailraft.feedback.report;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.api.log.ReportKind;
-import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.header.HeaderFields;
-import io.mailraft.mail.header.HeaderSectionEnd;
 import io.mailraft.mail.header.SubjectText;
-import io.mailraft.mail.mime.ContentType;
-import jakarta.mail.MessagingException;
-import jakarta.mail.internet.MimeUtility;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.Charset;
+import io.mailraft.mail.mime.MimePart;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Parser of delivery status notifications (RFC 3464, RFC 6533) and feedback reports (RFC 5965).
@@ -36,17 +21,10 @@ import java.util.stream.Stream;
  */
 final class ReportParser {
   private static final int TEXT_CHARS_MAX = 900;
-  private static final int DEPTH_MAX = 3;
   private static final int TEXT_PARTS_MAX = 3;
 
   /** Beginning of a text that is searched for the reason of a bounce. */
   private static final int EXPLANATION_BYTES_MAX = 16 << 10;
-
-  /** Limit of the parts of a multipart. Anyone can send mail to the postmaster. */
-  private static final int PARTS_MAX = 100;
-
-  /** Limit of a boundary. RFC 2046 5.1.1 allows 70 characters. */
-  private static final int BOUNDARY_CHARS_MAX = 200;
 
   /** Limit of the recipients in a report. A return path belongs to one. */
   private static final int GROUPS_MAX = 100;
@@ -54,7 +32,6 @@ final class ReportParser {
   /** Feedback types that are not complaints of a recipient (RFC 5965 7.3, RFC 6430, RFC 6591). */
   private static final Set<String> OTHER_FEEDBACK = Set.of("not-spam", "auth-failure", "other");
 
-  private static final TextForm CHARSET_NAME = TextForm.of("A-Za-z0-9_-", 1, 40);
   private static final String FEEDBACK_TYPE = "message/feedback-report";
   private static final Set<String> REPORT_TYPES =
       Set.of("message/delivery-status", "message/global-delivery-status", FEEDBACK_TYPE);
@@ -69,9 +46,9 @@ final class ReportParser {
    * @return empty if the message is no report
    */
   static Optional<ParsedReport> parse(byte[] message) {
-    Part whole = Part.of(message, 0, message.length);
+    MimePart whole = MimePart.of(message, 0, message.length);
     return whole
-        .leaves(0)
+        .leaves()
         .filter(part -> REPORT_TYPES.contains(part.type().mediaType()))
         .flatMap(part -> report(part).stream())
         .findFirst()
@@ -86,8 +63,8 @@ final class ReportParser {
    * @return empty if no message is attached
    */
   static Optional<ParsedReport> attachedMessage(byte[] message) {
-    return Part.of(message, 0, message.length)
-        .leaves(0)
+    return MimePart.of(message, 0, message.length)
+        .leaves()
         .filter(part -> MESSAGE_TYPES.contains(part.type().mediaType()))
         .findFirst()
         .map(
@@ -96,103 +73,27 @@ final class ReportParser {
                     ReportKind.COMPLAINT_REPORT, "", "attached to a " + describe(message)));
   }
 
-  /** Message, part, or group of fields, whose body is a range of the message. */
-  @SuppressWarnings("ArrayRecordComponent") // Parts are never compared.
-  private record Part(HeaderFields header, ContentType type, byte[] message, int body, int end) {
+  /** Returns the beginning of the text of a part, without markup. */
+  private static String text(MimePart part) {
+    String text = part.text(EXPLANATION_BYTES_MAX);
+    return part.type().subtype().equals("html") ? TextBounce.withoutTags(text) : text;
+  }
 
-    static Part of(byte[] message, int start, int end) {
-      int found = new HeaderSectionEnd().find(message, start, end);
-      int body = found < 0 ? end : found;
-      HeaderFields header = HeaderFields.parse(Arrays.copyOfRange(message, start, body));
-      return new Part(header, ContentType.of(header), message, body, end);
-    }
-
-    /** Returns the innermost parts in their order; this part itself if it is no multipart. */
-    Stream<Part> leaves(int depth) {
-      Optional<String> boundary =
-          type.boundary().filter(text -> text.length() <= BOUNDARY_CHARS_MAX);
-      return type.type().equals("multipart") && depth < DEPTH_MAX && boundary.isPresent()
-          ? parts("--" + boundary.get()).stream().flatMap(part -> part.leaves(depth + 1))
-          : Stream.of(this);
-    }
-
-    /** Splits the body (RFC 2046 5.1.1). The last delimiter can be missing. */
-    private List<Part> parts(String delimiter) {
-      List<Part> parts = new ArrayList<>();
-      int partStart = -1;
-      int next = body;
-      while (next < end && parts.size() < PARTS_MAX) {
-        int lineStart = next;
-        do {
-          next++;
-        } while (next < end && message[next - 1] != '\n');
-        String line =
-            message[lineStart] == '-'
-                ? new String(message, lineStart, next - lineStart, ISO_8859_1)
-                : "";
-        if (!line.startsWith(delimiter)) {
-          continue;
-        }
-        String rest = line.substring(delimiter.length()).stripTrailing();
-        if (partStart >= 0 && (rest.isEmpty() || rest.equals("--"))) {
-          parts.add(of(message, partStart, lineStart));
-        }
-        if (rest.equals("--")) {
-          return parts;
-        }
-        partStart = rest.isEmpty() ? next : partStart;
+  /** Returns the groups of fields in the body of a part, which empty lines separate. */
+  private static List<HeaderFields> groups(MimePart part) {
+    List<HeaderFields> groups = new ArrayList<>();
+    byte[] message = part.message();
+    int start = part.body();
+    while (start < part.end() && groups.size() < GROUPS_MAX) {
+      if (message[start] == '\r' || message[start] == '\n') {
+        start++;
+      } else {
+        MimePart group = MimePart.of(message, start, part.end());
+        groups.add(group.header());
+        start = group.body();
       }
-      if (partStart >= 0 && parts.size() < PARTS_MAX) {
-        parts.add(of(message, partStart, end));
-      }
-      return parts;
     }
-
-    /** Returns the beginning of the decoded body, as far as it is valid. */
-    String text() {
-      byte[] bytes = Arrays.copyOfRange(message, body, Math.min(end, body + EXPLANATION_BYTES_MAX));
-      ByteArrayOutputStream decoded = new ByteArrayOutputStream();
-      // The library also knows uuencode, whose decoder fails on damaged input.
-      String encoding =
-          header
-              .value("Content-Transfer-Encoding")
-              .filter(
-                  name ->
-                      AsciiCase.equal(name, "base64") || AsciiCase.equal(name, "quoted-printable"))
-              .orElse("7bit");
-      try (InputStream in = MimeUtility.decode(new ByteArrayInputStream(bytes), encoding)) {
-        for (int b = in.read(); b >= 0; b = in.read()) {
-          decoded.write(b);
-        }
-        bytes = decoded.toByteArray();
-      } catch (IOException | MessagingException _) {
-        bytes = decoded.size() > 0 ? decoded.toByteArray() : bytes;
-      }
-      String text =
-          new String(
-              bytes,
-              type.parameter("charset")
-                  .filter(CHARSET_NAME::matches)
-                  .map(name -> Charset.forName(name, UTF_8))
-                  .orElse(UTF_8));
-      return type.subtype().equals("html") ? TextBounce.withoutTags(text) : text;
-    }
-
-    /** Returns the groups of fields in the body, which empty lines separate. */
-    List<HeaderFields> groups() {
-      List<HeaderFields> groups = new ArrayList<>();
-      int start = body;
-      while (start < end && groups.size() < GROUPS_MAX) {
-        if (message[start] == '\r' || message[start] == '\n') {
-          start++;
-        } else {
-          Part group = of(message, start, end);
-          groups.add(group.header);
-          start = group.body;
-        }
-      }
-      return groups;
-    }
+    return groups;
   }
 
   /** Returns a one-line description of a message that is no report. */
@@ -210,10 +111,10 @@ final class ReportParser {
                 subject.isEmpty() ? "(no subject)" : subject));
   }
 
-  private static Optional<ParsedReport> report(Part part) {
+  private static Optional<ParsedReport> report(MimePart part) {
     return part.type().mediaType().equals(FEEDBACK_TYPE)
-        ? Optional.of(feedback(Part.of(part.message(), part.body(), part.end()).header()))
-        : deliveryStatus(part.groups());
+        ? Optional.of(feedback(MimePart.of(part.message(), part.body(), part.end()).header()))
+        : deliveryStatus(groups(part));
   }
 
   /**
@@ -269,24 +170,24 @@ final class ReportParser {
   }
 
   /** Reads the fields of RFC 3464 in a message whose MIME structure is damaged or missing. */
-  private static Optional<ParsedReport> looseStatus(Part whole) {
+  private static Optional<ParsedReport> looseStatus(MimePart whole) {
     return TextBounce.isFromMailSystem(whole.header())
         ? deliveryStatus(
-            whole.groups().stream().filter(group -> group.has("Final-Recipient")).toList())
+            groups(whole).stream().filter(group -> group.has("Final-Recipient")).toList())
         : Optional.empty();
   }
 
   /** Returns the text for people: the first text part, or else the body as it is. */
-  private static String explanation(Part whole) {
+  private static String explanation(MimePart whole) {
     return whole
-        .leaves(0)
+        .leaves()
         .takeWhile(part -> !MESSAGE_TYPES.contains(part.type().mediaType()))
         .filter(part -> part.type().type().equals("text"))
         .limit(TEXT_PARTS_MAX)
-        .map(Part::text)
+        .map(ReportParser::text)
         .filter(text -> !text.isBlank())
         .findFirst()
-        .orElseGet(whole::text);
+        .orElseGet(() -> text(whole));
   }
 
   /** Removes the type from a value such as {@code smtp; 550 5.1.1 No such user}. */

@@ -134,14 +134,7 @@ public final class UnsubscribeLinks {
     Duration delay = DELAY_MIN.multipliedBy(1L << Math.min(claim.attempts(), DELAY_DOUBLINGS_MAX));
     outcomes.report(
         new Outcome.Deferred(
-            claim,
-            "451 4.3.5 No link to unsubscribe: " + reason,
-            "",
-            "",
-            delay,
-            Optional.empty(),
-            ReplyCategory.POLICY,
-            Optional.empty()),
+            claim, "451 4.3.5 No link to unsubscribe: " + reason, delay, ReplyCategory.POLICY),
         Duration.ZERO);
   }
 

@@ -90,9 +90,13 @@ public final class SessionCalls {
 
   /** Returns the token in the session cookie of a request. */
   static Optional<String> token(RequestHeaders headers) {
+    return cookieValue(headers, COOKIE);
+  }
+
+  static Optional<String> cookieValue(RequestHeaders headers, String name) {
     // The result of headers.cookies() would stay in the heap until the response is read.
     return Cookie.fromCookieHeaders(headers.getAll(HttpHeaderNames.COOKIE)).stream()
-        .filter(cookie -> cookie.name().equals(COOKIE))
+        .filter(cookie -> cookie.name().equals(name))
         .map(Cookie::value)
         .findFirst();
   }
@@ -103,7 +107,7 @@ public final class SessionCalls {
       Optional<Account> account = Account.of(context);
       Optional<Token> begun;
       if (account.isPresent() && Session.of(context).isEmpty()) {
-        begun = Optional.of(sessions.begin(account.get()));
+        begun = Optional.of(sessions.begin(account.get(), context.clientAddress()));
       } else {
         // HTML forms of other sites cannot send JSON.
         if (!MediaType.JSON.belongsTo(
@@ -115,7 +119,7 @@ public final class SessionCalls {
         }
         BeginSessionRequest.Builder body = BeginSessionRequest.newBuilder();
         JsonFormat.parser().ignoringUnknownFields().merge(request.contentUtf8(), body);
-        begun = sessions.begin(body.getToken());
+        begun = sessions.begin(body.getToken(), context.clientAddress());
       }
       Optional<Session> session =
           begun.flatMap(token -> sessions.find(token.text(), context.clientAddress()));
@@ -184,9 +188,14 @@ public final class SessionCalls {
   private static Cookie cookie(
       ServiceRequestContext context, RequestHeaders headers, String value, long seconds) {
     // Behind a proxy that decrypts TLS, the browser uses https, too.
-    boolean isSecure =
+    return cookie(
+        value,
+        seconds,
         context.sessionProtocol().isTls()
-            || "https".equalsIgnoreCase(headers.get("x-forwarded-proto"));
+            || "https".equalsIgnoreCase(headers.get("x-forwarded-proto")));
+  }
+
+  static Cookie cookie(String value, long seconds, boolean isSecure) {
     return Cookie.secureBuilder(COOKIE, value)
         .path("/")
         .maxAge(seconds)

@@ -10,6 +10,7 @@ import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.queue.statistics.SenderActions;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -82,13 +83,24 @@ final class QueueInstructions {
   Envelope complete(Envelope envelope, int recipients) {
     Envelope.Builder result = envelope.toBuilder();
     Optional<String> owner = MessageOwner.of(envelope);
+    SenderActions.Restriction restriction = rules.restriction(envelope.getUser());
+    restriction
+        .zone()
+        .ifPresent(
+            zone ->
+                result.addNotes(
+                    "zone " + zone + " because of an automatic action for the account"));
+    if (restriction.lowPriority()) {
+      result.addNotes("priority low because of an automatic action for the account");
+    }
+    Priority wanted = restriction.lowPriority() ? Priority.LOW : priority;
     Optional<String> lowered =
-        priority == Priority.HIGH && !byHook
+        wanted == Priority.HIGH && !byHook
             ? owner.flatMap(id -> chargeHighPriority(id, envelope, recipients))
             : Optional.empty();
     lowered.ifPresent(reason -> result.addNotes("priority normal instead of high: " + reason));
-    if (lowered.isEmpty() && priority != Priority.NORMAL) {
-      result.setPriority(Flows.stored(priority));
+    if (lowered.isEmpty() && wanted != Priority.NORMAL) {
+      result.setPriority(Flows.stored(wanted));
     }
     list.ifPresent(name -> result.setUnsubscribeList(name).setOwnUnsubscribe(hasOwnUnsubscribe()));
     Set<String> kept = rules.keptFields(owner);

@@ -9,6 +9,7 @@ import io.mailraft.policy.hook.HookMessage;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.statistics.SenderActions.Restriction;
 import io.mailraft.router.MessageRouter;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
@@ -87,6 +88,7 @@ final class RecipientRoutes {
       List<RecipientAddress> addresses, HookChain hooks, Optional<HookMessage> inspected)
       throws QueueException, HookException {
     List<Recipient> recipients = new ArrayList<>(addresses.size());
+    Restriction restriction = context.rules().restriction(client.user());
     for (RecipientAddress address : addresses) {
       HookDecision own = address.decision();
       ZoneDecision zone = zone(address, own);
@@ -104,10 +106,13 @@ final class RecipientRoutes {
               .setSeq(recipients.size() + 1)
               .setAddress(address.address())
               .setDomain(address.domain())
-              .setZone(zone.zone())
+              .setZone(restriction.zone().orElse(zone.zone()))
               .setNotify(address.conditions())
               .setOriginal(address.originalRecipient());
-      own.priority().map(Flows::stored).ifPresent(recipient::setPriority);
+      own.priority()
+          .filter(_ -> !restriction.lowPriority())
+          .map(Flows::stored)
+          .ifPresent(recipient::setPriority);
       own.hold().or(decision::hold).ifPresent(recipient::setHeld);
       own.discard().or(decision::discard).ifPresent(recipient::setDiscarded);
       own.defer()

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.queue.statistics.SenderActions.Restriction;
 import java.util.Optional;
 import java.util.Set;
 
@@ -22,6 +23,11 @@ public interface SubmissionRules {
         public boolean offersUnsubscribe() {
           return false;
         }
+
+        @Override
+        public Restriction restriction(String account) {
+          return Restriction.NONE;
+        }
       };
 
   /** See {@link io.mailraft.queue.Queue#chargeHighPriority}. */
@@ -36,4 +42,7 @@ public interface SubmissionRules {
 
   /** Returns whether recipients can unsubscribe from lists. */
   boolean offersUnsubscribe();
+
+  /** Returns what automatic actions change of the mail of the account with an id. */
+  Restriction restriction(String account);
 }

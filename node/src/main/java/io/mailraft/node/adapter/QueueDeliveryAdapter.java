@@ -41,6 +41,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,8 +53,10 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeliveryAdapter.class);
 
   private final Queue queue;
+  private final Consumer<Outcome> onOutcome;
 
-  public QueueDeliveryAdapter(Queue queue) {
+  public QueueDeliveryAdapter(Queue queue, Consumer<Outcome> onOutcome) {
+    this.onOutcome = onOutcome;
     this.queue = queue;
   }
 
@@ -231,9 +234,10 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
         io.mailraft.api.log.Outcome.newBuilder()
             .setId(idOf(claim))
             .setSeq(claim.seq())
-            .setReply(outcome.reply());
+            .setReply(outcome.reply())
+            .setReceiver(outcome.receiver());
     switch (outcome) {
-      case Outcome.Delivered(Claim _, String _, String source, String host, var _) ->
+      case Outcome.Delivered(Claim _, String _, String source, String host, var _, var _) ->
           report.setKind(OutcomeKind.DELIVERED).setSource(source).setHost(host);
       case Outcome.Deferred(
               Claim _,
@@ -243,7 +247,8 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               Duration delay,
               var _,
               var category,
-              var nextZone) ->
+              var nextZone,
+              var _) ->
           report
               .setKind(OutcomeKind.DEFERRED)
               .setCategory(ReplyCategories.stored(category))
@@ -258,14 +263,22 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               String host,
               var _,
               var category,
-              boolean addressUnknown) ->
+              boolean addressUnknown,
+              var _) ->
           report
               .setKind(OutcomeKind.BOUNCED)
               .setAddressUnknown(addressUnknown)
               .setCategory(ReplyCategories.stored(category))
               .setSource(source)
               .setHost(host);
-      case Outcome.Expired(Claim _, String _, String source, String host, var _, var category) ->
+      case Outcome.Expired(
+              Claim _,
+              String _,
+              String source,
+              String host,
+              var _,
+              var category,
+              var _) ->
           report
               .setKind(OutcomeKind.EXPIRED)
               .setCategory(ReplyCategories.stored(category))
@@ -286,6 +299,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
     }
     outcome.details().ifPresent(details -> report.setAttempt(attempt(details)));
     queue.report(claim.epoch(), report.build());
+    onOutcome.accept(outcome);
   }
 
   @Override

@@ -14,6 +14,7 @@ import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.DeliveryEngine;
+import io.mailraft.feedback.log.DeliveryLog;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.poison.DeliveryWork;
 import io.mailraft.queue.Queue;
@@ -60,6 +61,7 @@ public final class ZoneAdapter implements Queue.Host {
       Queue queue,
       DeliveryEngine delivery,
       DeliveryWork work,
+      DeliveryLog log,
       Consumer<NodeAssignment> onApplied) {
     this.work = work;
     this.self = self;
@@ -68,7 +70,7 @@ public final class ZoneAdapter implements Queue.Host {
     this.delivery = delivery;
     this.onApplied = onApplied;
     this.diagnostics = new DeliveryDiagnostics(queue, delivery, InstantSource.system());
-    this.answers = new NodeAnswers(queue, delivery, diagnostics);
+    this.answers = new NodeAnswers(queue, delivery, diagnostics, log);
   }
 
   @Override

@@ -9,6 +9,7 @@ import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import io.mailraft.config.node.LogConfig;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
@@ -114,6 +115,9 @@ public final class LoggingSetup implements AutoCloseable {
           case TEXT -> new TextEncoder();
           case JSON -> new JsonEncoder();
         };
+    if (JournalEncoder.isJournal(Path.of("/proc/self/fd/2"), System.getenv("JOURNAL_STREAM"))) {
+      encoder = new JournalEncoder(encoder);
+    }
     encoder.setContext(context);
     encoder.start();
     return encoder;

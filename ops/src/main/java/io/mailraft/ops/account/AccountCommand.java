@@ -14,6 +14,8 @@ import io.mailraft.api.admin.ImportAccountsResponse;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.ListAccountsRequest;
 import io.mailraft.api.admin.ListAccountsResponse;
+import io.mailraft.api.admin.ListSessionsRequest;
+import io.mailraft.api.admin.ListSessionsResponse;
 import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.RemoveKeyRequest;
 import io.mailraft.api.admin.Role;
@@ -399,12 +401,18 @@ public final class AccountCommand extends AdminCommand {
           Optional<String> name,
       @Option(names = "--all", description = "End all sessions, with and without an account.")
           boolean all,
+      @Option(
+              names = "--session",
+              paramLabel = "ID",
+              description = "End only this session of \"mailraft account sessions\".")
+          Optional<String> session,
       @Mixin ReasonOption reason)
       throws AdminException {
     EndSessionsRequest request =
         EndSessionsRequest.newBuilder()
             .setAccount(name.orElse(""))
             .setAll(all)
+            .setId(session.orElse(""))
             .setReason(reason.text())
             .build();
     EndSessionsResponse ended = rpc(AccountsGrpc.getEndSessionsMethod(), request);
@@ -413,6 +421,32 @@ public final class AccountCommand extends AdminCommand {
         out -> {
           out.println("Sessions ended: " + ended.getSessions());
           out.println("Unused links deleted: " + ended.getLogins());
+        });
+    return 0;
+  }
+
+  @Command(
+      name = "sessions",
+      description = "Lists the open sessions of the web console, newest first.")
+  int sessions() throws AdminException {
+    ListSessionsResponse open =
+        rpc(AccountsGrpc.getListSessionsMethod(), ListSessionsRequest.getDefaultInstance());
+    output(
+        open,
+        out -> {
+          ConsoleText.Table table =
+              new ConsoleText.Table("ID", "USER", "SIGNED IN BY", "FROM", "SINCE", "UNTIL");
+          open.getSessionsList()
+              .forEach(
+                  session ->
+                      table.row(
+                          session.getId(),
+                          session.getAccount(),
+                          session.getMethod(),
+                          session.getAddress(),
+                          ConsoleText.time(session.getSinceMillis()),
+                          ConsoleText.time(session.getUntilMillis())));
+          table.print(out);
         });
     return 0;
   }

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -42,6 +43,7 @@ public final class DemoCommand extends BaseCommand implements Callable<Integer> 
   private static final Duration ELECTION_TIME_MAX = Duration.ofSeconds(60);
   private static final Duration VERIFY_TIME_MAX = Duration.ofSeconds(60);
   private static final Duration CALL_TIME_MAX = Duration.ofSeconds(10);
+  private static final Duration MAIL_INTERVAL = Duration.ofSeconds(1);
   private static final String SHARD = "shard-0";
 
   @Option(
@@ -60,10 +62,19 @@ public final class DemoCommand extends BaseCommand implements Callable<Integer> 
   @Option(names = "--keep", description = "Keep the directory of config files, data and logs.")
   private boolean keep;
 
+  @Option(
+      names = "--console",
+      description =
+          "Instead, keep the nodes running with 30 days of sample figures and a live incident, and print a link to the web console. Ctrl+C ends it.")
+  private boolean console;
+
   private final long startNanos = System.nanoTime();
 
   @Override
   public Integer call() throws IOException, InterruptedException, TimeoutException, AdminException {
+    if (console) {
+      return runConsole();
+    }
     if (messages < 100 || messages > MESSAGES_MAX) {
       throw invalid("--messages must be 100 to " + MESSAGES_MAX + ": " + messages);
     }
@@ -77,6 +88,40 @@ public final class DemoCommand extends BaseCommand implements Callable<Integer> 
       boolean passed = run(cluster, deliveryLedger, messageSeed);
       print(passed ? "Passed: no message was lost or changed." : "FAILED: see the errors above.");
       return passed ? 0 : ExitStatus.FAILED;
+    }
+  }
+
+  private int runConsole()
+      throws IOException, InterruptedException, TimeoutException, AdminException {
+    if (Stream.of("--messages", "--seed")
+        .anyMatch(commandLine().getParseResult()::hasMatchedOption)) {
+      throw invalid("--messages and --seed do not apply to --console");
+    }
+    try (ConsoleDemo demo = new ConsoleDemo(keep)) {
+      demo.start(this::print);
+      out()
+          .println(
+              """
+
+    Open the console. The link works once, within ten minutes:
+
+      %s
+
+    All mail stays on this machine. Try to find out:
+      Which receiver got worse this week, and from which address?
+      Which customer causes the bounces? Stop this customer, and end the block.
+      Did %s get the message about her order?
+
+    Commands need -c %s, for example "account login" for another link.
+    Ctrl+C ends the demo."""
+                  .formatted(
+                      demo.loginLink(),
+                      ConsoleDemo.RECIPIENT,
+                      demo.cluster().nodes().getFirst().configFile()));
+      while (true) {
+        demo.sendMail();
+        Thread.sleep(MAIL_INTERVAL); // Sets the rate of the mail.
+      }
     }
   }
 

@@ -47,6 +47,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           "zone-unserved",
           "source-blocked",
           "automatic-action",
+          "harmful-sender",
           "suspended",
           "webhook",
           "notice");
@@ -206,7 +207,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
 
   private static String until(AutomaticAction action) {
     if (action.getUntilMillis() == 0) {
-      return "a node serves the zone";
+      return action.getAccount().isEmpty() ? "a node serves the zone" : "the account is resumed";
     }
     return action.getRate().isEmpty()
         ? ConsoleText.time(action.getUntilMillis())

@@ -1,6 +1,8 @@
 package io.mailraft.ops.diagnose;
 
 import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.DeliveryStatistics;
+import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
 import io.mailraft.api.admin.ListProblemsRequest;
@@ -11,6 +13,7 @@ import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Site;
+import io.mailraft.api.admin.StatisticsGrpc;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.admin.SummarizeQueueRequest;
@@ -27,6 +30,7 @@ import io.mailraft.ops.message.QueueCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -73,6 +77,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
   private record View(
       StatusResponse status,
       GetTrafficResponse traffic,
+      DeliveryStatistics day,
       ListSitesResponse sites,
       SummarizeQueueResponse domains,
       ListProblemsResponse problems) {}
@@ -126,6 +131,14 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
             TrafficGrpc.getGetTrafficMethod(),
             GetTrafficRequest.newBuilder().setMinutes(60).build()),
         rpc(
+                StatisticsGrpc.getGetStatisticsMethod(),
+                GetStatisticsRequest.newBuilder()
+                    // The statistics belong to hours of the day.
+                    .setFromMillis(Instant.now().minus(Duration.ofDays(1)).toEpochMilli())
+                    .build())
+            .getTotal()
+            .getSum(),
+        rpc(
             TrafficGrpc.getListSitesMethod(),
             ListSitesRequest.newBuilder().setLimit(SITES).build()),
         domains(),
@@ -150,9 +163,10 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
   }
 
   private static String json(View view) {
-    return "{\"traffic\": %s,\n\"sites\": %s,\n\"domains\": %s,\n\"problems\": %s,\n\"status\": %s}"
+    return "{\"traffic\": %s,\n\"day\": %s,\n\"sites\": %s,\n\"domains\": %s,\n\"problems\": %s,\n\"status\": %s}"
         .formatted(
             ConsoleText.json(view.traffic()),
+            ConsoleText.json(view.day()),
             ConsoleText.json(view.sites()),
             ConsoleText.json(view.domains()),
             ConsoleText.json(view.problems()),
@@ -201,7 +215,13 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
         "last hour",
         view.traffic().getMinutesList().stream()
             .reduce(TrafficMinute.getDefaultInstance(), TopCommand::sum));
-    rates(rates, "last 24 h", view.traffic().getDay());
+    DeliveryStatistics day = view.day();
+    rates.row(
+        "last 24 h",
+        day.getAccepted(),
+        day.getDelivered(),
+        day.getDeferred(),
+        day.getBounced() + day.getExpired());
     rates.print(out);
     ConsoleText.Table zones =
         new ConsoleText.Table("ZONE", "QUEUED", "CLAIMED", "DEFERRED", "HELD", "STATE");

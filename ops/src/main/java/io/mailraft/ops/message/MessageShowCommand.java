@@ -4,6 +4,8 @@ import io.mailraft.api.admin.Event;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
 import io.mailraft.api.admin.QueueAdminGrpc;
+import io.mailraft.api.admin.ReadContentRequest;
+import io.mailraft.api.admin.ReadContentResponse;
 import io.mailraft.api.admin.ReadEventsRequest;
 import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.Selection;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Shows a message, its deliveries and its timeline. */
@@ -40,8 +43,18 @@ final class MessageShowCommand extends AdminCommand implements Callable<Integer>
   @Parameters(paramLabel = "ID", description = "The message's id, 18 hex digits.")
   private String id = "";
 
+  @Option(
+      names = "--content",
+      description =
+          "Show the header and the text of a queued message instead. Needs the role operate; the audit log records it.")
+  private boolean content;
+
   @Override
   public Integer call() throws AdminException, IOException {
+    if (content) {
+      printContent();
+      return 0;
+    }
     List<Event> events = new ArrayList<>();
     client().stream(
         WebhooksGrpc.getReadEventsMethod(),
@@ -61,6 +74,30 @@ final class MessageShowCommand extends AdminCommand implements Callable<Integer>
       print(deliveries, events, out);
     }
     return 0;
+  }
+
+  private void printContent() throws AdminException {
+    ReadContentResponse message =
+        rpc(
+            QueueAdminGrpc.getReadContentMethod(),
+            ReadContentRequest.newBuilder().setId(id).build());
+    output(
+        message,
+        out -> {
+          out.println(ConsoleText.printableLines(message.getHeader() + "\n\n" + message.getText()));
+          if (message.getPartsCount() > 1) {
+            err()
+                .println(
+                    ConsoleText.printable(
+                        "The message has these parts: "
+                            + String.join(", ", message.getPartsList())));
+          }
+          if (message.getTruncated()) {
+            err()
+                .println(
+                    "This is only the beginning; GET /fetch/" + id + " returns the whole message.");
+          }
+        });
   }
 
   private static String json(ListDeliveriesResponse deliveries, List<Event> events) {

@@ -171,7 +171,7 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
   private void print(SummarizeQueueResponse view, PrintWriter out) {
     List<String> headings = new ArrayList<>(List.of(by.name(), "TOTAL"));
     headings.addAll(AGES);
-    headings.addAll(List.of("HELD", "LAST REFUSAL"));
+    headings.addAll(List.of("HELD", "REASON"));
     ConsoleText.Table table = new ConsoleText.Table(headings.toArray(String[]::new));
     table.row(cells("TOTAL", view.getTotal()));
     view.getRowsList().forEach(row -> table.row(cells(row.getName(), row)));
@@ -192,9 +192,11 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
             : Collections.nCopies(AGES.size(), ""));
     cells.add(row.getHeld());
     cells.add(
-        row.getCategory().isEmpty()
-            ? ""
-            : row.getCategory() + ": " + ConsoleText.shortened(row.getReply(), REPLY_CHARS_MAX));
+        row.getReason().getDetail().isEmpty()
+            ? row.getReason().getPhase()
+            : row.getReason().getPhase()
+                + ": "
+                + ConsoleText.shortened(row.getReason().getDetail(), REPLY_CHARS_MAX));
     return cells.toArray();
   }
 

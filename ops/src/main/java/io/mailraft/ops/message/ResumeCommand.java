@@ -44,7 +44,10 @@ public final class ResumeCommand extends AdminCommand implements Callable<Intege
     }
     String ended =
         response.getEndedList().stream()
-            .map(action -> SuspensionOptions.effect(action) + " (" + action.getSite() + ")")
+            .map(
+                action ->
+                    SuspensionOptions.effect(action)
+                        + (action.getSite().isEmpty() ? "" : " (" + action.getSite() + ")"))
             .collect(Collectors.joining(", "));
     if (!response.hasSuspension()) {
       return ": ended automatic actions: " + ended;

@@ -75,6 +75,14 @@ public final class SuspensionOptions {
   /** Describes what an automatic action does. */
   public static String effect(AutomaticAction action) {
     String zone = action.getZone().isEmpty() ? "" : " for zone " + action.getZone();
+    if (!action.getAccount().isEmpty()) {
+      return "account "
+          + action.getAccount()
+          + ": "
+          + (action.getNextZone().isEmpty()
+              ? action.getAction().replace('_', ' ')
+              : "mail goes to zone " + action.getNextZone());
+    }
     if (!action.getSender().isEmpty()) {
       return "mail from "
           + action.getSender()

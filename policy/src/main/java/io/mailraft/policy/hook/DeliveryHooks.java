@@ -1,7 +1,6 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
@@ -168,17 +167,7 @@ public final class DeliveryHooks implements OutcomeSink {
   }
 
   private void defer(Claim claim, String reply, Duration delay) {
-    report(
-        new Outcome.Deferred(
-            claim,
-            reply,
-            "",
-            "",
-            delay,
-            Optional.<AttemptDetails>empty(),
-            ReplyCategory.POLICY,
-            Optional.empty()),
-        Duration.ZERO);
+    report(new Outcome.Deferred(claim, reply, delay, ReplyCategory.POLICY), Duration.ZERO);
   }
 
   @Override

@@ -207,7 +207,8 @@ class SuppressionListTest {
         host,
         Optional.empty(),
         category,
-        category == ReplyCategory.RECIPIENT_UNKNOWN && !host.isEmpty());
+        category == ReplyCategory.RECIPIENT_UNKNOWN && !host.isEmpty(),
+        host);
   }
 
   @Test

@@ -353,6 +353,7 @@ public final class ControlStateMachine implements ReplicatedState {
           FENCE,
           FORGET_KEYS,
           FENCE_KEYS,
+          TRIM_COUNTS,
           OPERATION,
           REROUTE,
           TRIM_HISTORY,

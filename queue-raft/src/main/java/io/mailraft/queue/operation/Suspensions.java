@@ -55,6 +55,9 @@ public final class Suspensions {
   /** Maximum number of entries in one write. */
   private static final int WRITE_ENTRIES_MAX = 500;
 
+  /** Author of the suspensions of automatic actions. */
+  public static final String AUTOMATIC_AUTHOR = "mailraft";
+
   private final ControlStateMachine stateMachine;
   private final KeyValueStore entries;
   private final InstantSource clock;
@@ -102,7 +105,8 @@ public final class Suspensions {
    * Suspends a target. A zone stays suspended even if it is removed from the cluster document.
    *
    * @param untilMillis time at which the suspension ends by itself, Unix milliseconds; 0: never
-   * @return false if the target was already suspended; its suspension is unchanged then
+   * @return false if the target was already suspended; its suspension is unchanged then. If one of
+   *     the two is automatic, the one that lasts longer stays
    * @throws QueueException if the result is unknown after the timeout, in which case the change may
    *     still be applied later; or if there are too many suspensions
    */
@@ -162,9 +166,20 @@ public final class Suspensions {
                               old.isActive()
                                   && (old.site().isEmpty() || !suspension.site().isEmpty()))
                       .isPresent();
-              return kept ? current : Optional.of(suspension);
+              return kept ? current.map(old -> longer(old, suspension)) : Optional.of(suspension);
             })
         .changed();
+  }
+
+  private static Suspension longer(Suspension old, Suspension next) {
+    boolean isAutomatic = List.of(old.author(), next.author()).contains(AUTOMATIC_AUTHOR);
+    boolean outlasts =
+        old.untilMillis() > 0
+            && (next.untilMillis() == 0 || next.untilMillis() > old.untilMillis());
+    return isAutomatic && outlasts
+        ? new Suspension(
+            next.author(), next.reason(), old.stampMillis(), next.untilMillis(), 0, next.site())
+        : old;
   }
 
   /**

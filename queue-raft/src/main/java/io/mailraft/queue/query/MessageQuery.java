@@ -2,6 +2,7 @@ package io.mailraft.queue.query;
 
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.shard.TimelineReader;
@@ -25,6 +26,7 @@ import java.util.Optional;
  * @param state state of a delivery
  * @param fromMillis earliest time of acceptance, inclusive
  * @param toMillis latest time of acceptance, exclusive
+ * @param messageId value of the field Message-ID, without its angle brackets
  */
 public record MessageQuery(
     Optional<String> recipient,
@@ -34,7 +36,8 @@ public record MessageQuery(
     Optional<String> zone,
     Optional<State> state,
     long fromMillis,
-    long toMillis) {
+    long toMillis,
+    Optional<String> messageId) {
 
   /** Upper bound, exclusive, of the times in message ids. */
   public static final long MILLIS_END = (1L << 44) - 1;
@@ -53,6 +56,19 @@ public record MessageQuery(
 
   public MessageQuery {
     subjectWords = List.copyOf(subjectWords);
+  }
+
+  /** Creates a query for any Message-ID. */
+  public MessageQuery(
+      Optional<String> recipient,
+      Optional<String> sender,
+      Optional<String> tag,
+      List<String> subjectWords,
+      Optional<String> zone,
+      Optional<State> state,
+      long fromMillis,
+      long toMillis) {
+    this(recipient, sender, tag, subjectWords, zone, state, fromMillis, toMillis, Optional.empty());
   }
 
   /** State of a delivery. */
@@ -92,6 +108,9 @@ public record MessageQuery(
 
   /** Returns the most selective indexes for this query. */
   List<Source> sources() {
+    if (messageId.isPresent()) {
+      return List.of(new Source.WithMessageId(messageId.get()));
+    }
     if (recipient.isPresent() && !recipient.get().startsWith("@")) {
       return List.of(new Source.Recipient(recipient.get()));
     }
@@ -124,6 +143,12 @@ public record MessageQuery(
                 wanted ->
                     message.envelope().getTagsList().stream()
                         .noneMatch(each -> TimelineReader.same(wanted, each)))
+            .isEmpty()
+        && messageId
+            .filter(
+                wanted ->
+                    !TimelineReader.same(
+                        wanted, MessageIdField.bare(message.envelope().getMessageId())))
             .isEmpty()
         && SubjectWords.contains(message.envelope(), subjectWords);
   }

@@ -36,6 +36,7 @@ final class ControlRecordValidator {
           FENCE,
           FORGET_KEYS,
           FENCE_KEYS,
+          TRIM_COUNTS,
           OPERATION,
           REROUTE,
           TRIM_HISTORY,

@@ -189,11 +189,10 @@ public final class NodeReplicas implements AutoCloseable {
             shard ->
                 document
                     .get()
-                    .map(ClusterDocumentSettings::webhooks)
                     .flatMap(
-                        webhooks ->
-                            WebhookPositions.unread(
-                                groups.getFirst().view(), webhooks, shard, shards.size())),
+                        found ->
+                            DeliveryLogPositions.unread(
+                                groups.getFirst().view(), found, shard, shards.size())),
             traffic,
             shards::size,
             node ->

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  * Factory of the shards of this node. They are not yet bound to their Raft groups.
  *
  * @param document returns the current cluster document; empty until this node has read one
- * @param unread returns the events of a shard that webhooks still need
+ * @param unread returns the events of a shard that webhooks or the delivery log still need
  * @param traffic counts the results of deliveries
  * @param number returns the number of shards, which share the space for timelines and lanes
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach

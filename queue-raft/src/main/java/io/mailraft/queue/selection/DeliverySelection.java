@@ -276,7 +276,8 @@ public final class DeliverySelection {
 
   private boolean matchesSite(StoredDelivery delivery) {
     String host = host(delivery);
-    return !host.isEmpty() && sites.stream().anyMatch(site -> SitePattern.matches(site, host));
+    return sites.contains(SitePattern.withoutPort(delivery.getReceiver()))
+        || (!host.isEmpty() && sites.stream().anyMatch(site -> SitePattern.matches(site, host)));
   }
 
   private static boolean matchesMailbox(Set<String> wanted, String address, String domain) {

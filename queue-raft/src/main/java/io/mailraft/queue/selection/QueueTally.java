@@ -4,7 +4,9 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
+import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.StoredTexts;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -12,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Number, ages and refusals of open deliveries by zone, domain, site, source and account.
@@ -69,21 +72,52 @@ public final class QueueTally {
     private long count;
     private long oldestMillis = Long.MAX_VALUE;
 
+    /** Deferred deliveries by category. Scheduled ones have none. */
+    private final Map<ReplyCategory, Refusals> deferrals = new EnumMap<>(ReplyCategory.class);
+
+    /** One delivery of each state. */
+    private final Map<State, Example> examples = new EnumMap<>(State.class);
+
+    /**
+     * Candidate of a majority vote (Boyer and Moore). If most deliveries have the same zone, domain
+     * and user, the last candidate is one of them.
+     */
+    private record Example(DeliveryId id, List<String> kind, long lead) {
+      Example vote(Example other) {
+        if (kind.equals(other.kind)) {
+          return new Example(id, kind, lead + other.lead);
+        }
+        Example winner = lead >= other.lead ? this : other;
+        return new Example(winner.id, winner.kind, Math.abs(lead - other.lead));
+      }
+    }
+
     private record Refusals(long count, String reply) {}
 
-    private void add(State state, int age, long acceptedMillis, StoredDelivery delivery) {
+    private void add(State state, int age, long acceptedMillis, Row row) {
+      StoredDelivery delivery = row.delivery();
+      List<String> kind =
+          List.of(delivery.getZone(), delivery.getDomain(), row.message().getEnvelope().getUser());
+      examples.merge(state, new Example(row.id(), kind, 1), Example::vote);
+      if (state == State.DEFERRED) {
+        count(deferrals, delivery);
+      }
       counts.merge(state, 1L, Long::sum);
       count++;
       ages[age]++;
       oldestMillis = Math.min(oldestMillis, acceptedMillis);
       if (delivery.getCategory() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED) {
-        Refusals before = refusals.get(delivery.getCategory());
-        refusals.put(
-            delivery.getCategory(),
-            before == null
-                ? new Refusals(1, StoredTexts.shortened(delivery.getReply(), REPLY_CHARS_MAX))
-                : new Refusals(before.count() + 1, before.reply()));
+        count(refusals, delivery);
       }
+    }
+
+    private static void count(Map<ReplyCategory, Refusals> byCategory, StoredDelivery delivery) {
+      Refusals before = byCategory.get(delivery.getCategory());
+      byCategory.put(
+          delivery.getCategory(),
+          before == null
+              ? new Refusals(1, StoredTexts.shortened(delivery.getReply(), REPLY_CHARS_MAX))
+              : new Refusals(before.count() + 1, before.reply()));
     }
 
     private void addAll(Group other) {
@@ -93,9 +127,16 @@ public final class QueueTally {
         ages[i] += other.ages[i];
       }
       oldestMillis = Math.min(oldestMillis, other.oldestMillis);
-      other.refusals.forEach(
+      other.examples.forEach((state, example) -> examples.merge(state, example, Example::vote));
+      addAll(refusals, other.refusals);
+      addAll(deferrals, other.deferrals);
+    }
+
+    private static void addAll(
+        Map<ReplyCategory, Refusals> byCategory, Map<ReplyCategory, Refusals> others) {
+      others.forEach(
           (category, more) ->
-              refusals.merge(
+              byCategory.merge(
                   category,
                   more,
                   (one, two) -> new Refusals(one.count() + two.count(), one.reply())));
@@ -134,6 +175,45 @@ public final class QueueTally {
       return Optional.ofNullable(refusals.get(category)).map(Refusals::reply).orElse("");
     }
 
+    /**
+     * Largest part of a group that waits for the same reason.
+     *
+     * @param state {@code HELD}, {@code DEFERRED}, or {@code QUEUED} for queued and claimed
+     *     deliveries
+     * @param category category of the deferrals; unspecified for scheduled mail and other states
+     * @param reply one of these deferrals
+     * @param example a delivery in this state
+     */
+    public record Part(
+        State state, long count, ReplyCategory category, String reply, DeliveryId example) {}
+
+    /** Returns the largest part that waits for the same reason; empty if the group is empty. */
+    public Optional<Part> largestPart() {
+      ReplyCategory none = ReplyCategory.REPLY_CATEGORY_UNSPECIFIED;
+      List<Part> parts = new ArrayList<>();
+      Stream.of(State.QUEUED, State.CLAIMED)
+          .flatMap(state -> Stream.ofNullable(examples.get(state)))
+          .reduce(Example::vote)
+          .map(Example::id)
+          .ifPresent(
+              id ->
+                  parts.add(
+                      new Part(
+                          State.QUEUED, count(State.QUEUED) + count(State.CLAIMED), none, "", id)));
+      Optional.ofNullable(examples.get(State.HELD))
+          .map(Example::id)
+          .ifPresent(id -> parts.add(new Part(State.HELD, count(State.HELD), none, "", id)));
+      Optional.ofNullable(examples.get(State.DEFERRED))
+          .map(Example::id)
+          .ifPresent(
+              id ->
+                  deferrals.forEach(
+                      (category, some) ->
+                          parts.add(
+                              new Part(State.DEFERRED, some.count(), category, some.reply(), id))));
+      return parts.stream().max(Comparator.comparingLong(Part::count));
+    }
+
     /** Returns the most frequent category of the last refusals, with one of the replies. */
     public Optional<Map.Entry<ReplyCategory, String>> reason() {
       return refusals.entrySet().stream()
@@ -159,7 +239,7 @@ public final class QueueTally {
           };
       Map<Key, Group> view = view(by);
       view.computeIfAbsent(new Key(zone, state, name), _ -> new Group())
-          .add(state, age, accepted, delivery);
+          .add(state, age, accepted, row);
       if (view.size() > 2 * ENTRIES_KEPT) {
         dropSmall(view);
       }

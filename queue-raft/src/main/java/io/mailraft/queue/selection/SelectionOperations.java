@@ -118,8 +118,7 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   private QueueOperation create(CreateOperationRequest request, Duration spread)
       throws QueueException {
     check(request);
-    long open =
-        store.all().stream().filter(operation -> !OperationState.of(operation).ended()).count();
+    long open = open();
     if (open >= OPEN_MAX) {
       throw new QueueException(
           Reason.OVER_QUOTA,
@@ -154,6 +153,11 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
         request.getAuthor(),
         request.getReason());
     return operation.getOperation();
+  }
+
+  /** Returns the number of operations that have not ended. */
+  public long open() {
+    return store.all().stream().filter(operation -> !OperationState.of(operation).ended()).count();
   }
 
   /** Returns an id that sorts by time. */

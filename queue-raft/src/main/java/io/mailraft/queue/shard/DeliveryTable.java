@@ -16,6 +16,7 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.flow.Flow;
 import io.mailraft.config.flow.Priority;
 import io.mailraft.queue.model.Flows;
@@ -23,6 +24,7 @@ import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.Counters.State;
 import io.mailraft.queue.shard.claim.ClaimOwner;
+import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -83,6 +85,7 @@ final class DeliveryTable {
 
   private final Counters counters;
   private final TimelineTable timelines;
+  private final CountJournal counts;
   private final OldestDeliveryTracker oldestDeliveryTracker;
   private final Map<DeliveryId, ClaimOwner> claims = new HashMap<>();
 
@@ -92,7 +95,11 @@ final class DeliveryTable {
   private final List<Event> events = new ArrayList<>();
 
   DeliveryTable(
-      Counters counters, TimelineTable timelines, OldestDeliveryTracker oldestDeliveryTracker) {
+      Counters counters,
+      TimelineTable timelines,
+      CountJournal counts,
+      OldestDeliveryTracker oldestDeliveryTracker) {
+    this.counts = counts;
     this.counters = counters;
     this.timelines = timelines;
     this.oldestDeliveryTracker = oldestDeliveryTracker;
@@ -287,6 +294,11 @@ final class DeliveryTable {
     StoredDelivery before = row(delivery, batch);
     long next = stampMillis + outcome.getDelayMillis();
     boolean moves = changesZone(before, outcome);
+    StoredEvent.Builder event =
+        TimelineTable.attempt(outcome, node)
+            .setNextMillis(next)
+            .setNextZone(moves ? outcome.getNextZone() : "")
+            .setNumber(before.getAttempts() + 1);
     StoredDelivery after =
         before.toBuilder()
             .setZone(moves ? outcome.getNextZone() : before.getZone())
@@ -302,21 +314,28 @@ final class DeliveryTable {
             // The next zone has sources of its own.
             .setSource(moves ? "" : outcome.getSource())
             .setHost(outcome.getHost())
-            .setEvents(
-                addEvent(
-                    delivery,
-                    before,
-                    EventKind.EVENT_DEFERRED,
-                    TimelineTable.attempt(outcome, node)
-                        .setNextMillis(next)
-                        .setNextZone(moves ? outcome.getNextZone() : "")
-                        .setNumber(before.getAttempts() + 1),
-                    batch))
+            .setReceiver(receiver(before, event))
+            .setEvents(addEvent(delivery, before, EventKind.EVENT_DEFERRED, event, batch))
             .build();
     batch.put(ShardKeys.DELIVERY, ShardKeys.delivery(delivery), after.toByteArray());
     trackZoneChange(delivery, before, after);
     putDue(delivery, after, batch);
+    count(delivery, after, event, batch);
     return before.getZone();
+  }
+
+  private static String receiver(StoredDelivery before, StoredEvent.Builder event) {
+    return event.getReceiver().isEmpty() ? before.getReceiver() : event.getReceiver();
+  }
+
+  /** Counts an event of a delivery whose message is open, or has its timeline. */
+  private void count(
+      DeliveryId delivery, StoredDelivery row, StoredEvent.Builder event, Batch batch) {
+    StoredMessage message =
+        MessageTable.find(delivery.message(), batch)
+            .or(() -> TimelineTable.findEnded(delivery.message(), batch))
+            .orElseThrow(() -> new ApplyException("missing row of message " + delivery.message()));
+    counts.add(message, row, event, batch);
   }
 
   private void trackZoneChange(DeliveryId delivery, StoredDelivery before, StoredDelivery after) {
@@ -734,6 +753,7 @@ final class DeliveryTable {
             .setCategoryValue(event.getCategoryValue())
             .setSource(event.getSource().isEmpty() ? before.getSource() : event.getSource())
             .setHost(lastHost(before, end, event))
+            .setReceiver(receiver(before, event))
             .setEvents(timelines.add(delivery, before.getEvents(), event, true, batch))
             .build();
     byte[] row = after.toByteArray();
@@ -808,6 +828,7 @@ final class DeliveryTable {
             .build()
             .toByteArray();
     batch.put(ShardKeys.DELIVERY, key, row);
+    count(delivery, before, event, batch);
     if (!isOpen(before.getState())) {
       timelines.endedChanged(before.getSerializedSize(), row.length);
     }

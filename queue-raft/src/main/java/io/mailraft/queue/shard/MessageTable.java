@@ -17,6 +17,7 @@ import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.row.ContentRow;
+import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
@@ -55,10 +56,16 @@ final class MessageTable {
   private final int shard;
   private final DeliveryTable deliveries;
   private final TimelineTable timelines;
+  private final CountJournal counts;
   private final TrafficRecorder traffic;
 
   MessageTable(
-      int shard, DeliveryTable deliveries, TimelineTable timelines, TrafficRecorder traffic) {
+      int shard,
+      DeliveryTable deliveries,
+      TimelineTable timelines,
+      CountJournal counts,
+      TrafficRecorder traffic) {
+    this.counts = counts;
     this.traffic = traffic;
     this.shard = shard;
     this.deliveries = deliveries;
@@ -134,6 +141,7 @@ final class MessageTable {
         continue;
       }
       traffic.accepted(rows.get(i).getZone());
+      counts.accepted(record.getEnvelope(), rows.get(i).getZone(), batch);
       if (rows.get(i).getState() == DeliveryState.DELIVERY_DEFERRED) {
         deliveries.createDeferred(delivery, rows.get(i), batch);
       } else {
@@ -254,8 +262,9 @@ final class MessageTable {
    *
    * @param row row of the delivery
    * @param kind what the sender is notified of, if notifications were requested
+   * @return row of the message before this change
    */
-  void deliveryEnded(
+  StoredMessage deliveryEnded(
       DeliveryId delivery,
       StoredDelivery row,
       Optional<NotificationKind> kind,
@@ -278,7 +287,7 @@ final class MessageTable {
       int open = ShardKeys.number(count) - 1;
       if (open > 0) {
         batch.put(ShardKeys.OPEN_COUNT, key, ShardKeys.number(open));
-        return;
+        return message;
       }
       batch.delete(ShardKeys.OPEN_COUNT, key);
     }
@@ -287,6 +296,7 @@ final class MessageTable {
     if (!mayBeNotified || !NotificationTable.stopCollecting(id, stampMillis, batch)) {
       end(id, message, stampMillis, batch);
     }
+    return message;
   }
 
   private static StoredMessage row(MessageId id, ReadView view) {

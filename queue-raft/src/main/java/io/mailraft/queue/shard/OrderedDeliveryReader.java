@@ -245,6 +245,8 @@ public final class OrderedDeliveryReader {
               : List.of();
       case Source.Sender(String address) -> rows(SearchRow.Kind.SENDER, address, from, limit);
       case Source.Recipient(String address) -> rows(SearchRow.Kind.RECIPIENT, address, from, limit);
+      case Source.WithMessageId(String value) ->
+          rows(SearchRow.Kind.MESSAGE_ID, value, from, limit);
       case Source.Tag(String tag) -> rows(SearchRow.Kind.TAG, tag, from, limit);
       case Source.SubjectWord(String word) -> rows(SearchRow.Kind.SUBJECT_WORD, word, from, limit);
     };

@@ -36,6 +36,7 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.ReplicatedState;
 import io.mailraft.queue.shard.claim.ClaimOwner;
 import io.mailraft.queue.shard.claim.ShardEvents;
+import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ExpiryClock;
 import io.mailraft.queue.shard.row.Lane;
@@ -81,6 +82,7 @@ final class ShardStateMachine implements ReplicatedState {
 
   private final Counters counters = new Counters();
   private final TimelineTable timelines = new TimelineTable();
+  private final CountJournal counts = new CountJournal();
   private final ExpiryClock expiryClock = new ExpiryClock();
   private final DeliveryTable deliveries;
   private final MessageTable messages;
@@ -106,10 +108,11 @@ final class ShardStateMachine implements ReplicatedState {
    * @param traffic counts the results; not a part of the state
    */
   ShardStateMachine(int shard, TrafficHistory traffic) {
-    this.deliveries = new DeliveryTable(counters, timelines, new OldestDeliveryTracker(shard));
+    this.deliveries =
+        new DeliveryTable(counters, timelines, counts, new OldestDeliveryTracker(shard));
     this.incidents = new IncidentTable(deliveries);
     this.traffic = traffic.recorder(shard);
-    this.messages = new MessageTable(shard, deliveries, timelines, this.traffic);
+    this.messages = new MessageTable(shard, deliveries, timelines, counts, this.traffic);
   }
 
   /** Returns the results after a log index, for a node without a replica. */
@@ -157,6 +160,7 @@ final class ShardStateMachine implements ReplicatedState {
     boolean complete = false;
     try {
       timelines.begin(at);
+      counts.begin(at);
       counters.begin(at.stampMillis());
       traffic.begin(at);
       List<ApplyResult> results = new ArrayList<>(entry.getRecordsCount());
@@ -165,6 +169,7 @@ final class ShardStateMachine implements ReplicatedState {
       }
       counters.write(batch);
       timelines.write(batch);
+      counts.write(batch);
       complete = true;
       return results;
     } finally {
@@ -330,6 +335,8 @@ final class ShardStateMachine implements ReplicatedState {
       }
       case TRIM_HISTORY ->
           new ApplyResult.Accepted(at.index(), timelines.trim(record.getTrimHistory(), batch));
+      case TRIM_COUNTS ->
+          new ApplyResult.Accepted(at.index(), CountJournal.trim(record.getTrimCounts(), batch));
       case CLOSE_NOTIFICATION -> {
         boolean closed =
             messages.closeNotification(
@@ -344,6 +351,7 @@ final class ShardStateMachine implements ReplicatedState {
               at.index(), delayCheck(record.getDelayCheck(), at.stampMillis(), batch));
       case CLUSTER_EVENT -> {
         timelines.addClusterEvent(record.getClusterEvent(), batch);
+        counts.add(record.getClusterEvent(), batch);
         yield new ApplyResult.Accepted(at.index(), 0);
       }
       case REPORT -> {
@@ -608,7 +616,8 @@ final class ShardStateMachine implements ReplicatedState {
           event.getCategoryValue(),
           event.getReply());
     }
-    messages.deliveryEnded(delivery, row, kind, at.stampMillis(), batch);
+    StoredMessage message = messages.deliveryEnded(delivery, row, kind, at.stampMillis(), batch);
+    counts.add(message, row, event, batch);
   }
 
   private ApplyResult returnClaims(ReturnClaims record, AppliedPosition at, Batch batch) {

@@ -96,6 +96,9 @@ public final class TimelineReader {
     /** Messages with a word in the subject. */
     record SubjectWord(String word) implements Source {}
 
+    /** Messages with a Message-ID, without its angle brackets. */
+    record WithMessageId(String value) implements Source {}
+
     /** A single message, which may be unknown. */
     record Message(MessageId id) implements Source {}
   }
@@ -343,6 +346,8 @@ public final class TimelineReader {
       case Source.Tag(String tag) -> find(SearchRow.Kind.TAG, tag, from, before, limit);
       case Source.SubjectWord(String word) ->
           find(SearchRow.Kind.SUBJECT_WORD, word, from, before, limit);
+      case Source.WithMessageId(String value) ->
+          find(SearchRow.Kind.MESSAGE_ID, value, from, before, limit);
       case Source.Message(MessageId id) ->
           id.compareTo(from) >= 0 && id.compareTo(before) < 0
               ? List.of(new Found(id, 0))

@@ -223,6 +223,7 @@ final class TimelineTable {
             .setReply(outcome.getReply())
             .setSource(outcome.getSource())
             .setHost(outcome.getHost())
+            .setReceiver(outcome.getReceiver())
             .setNode(node)
             .setAddressUnknown(outcome.getAddressUnknown())
             .setCategoryValue(outcome.getCategoryValue());

@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** File with the results of the last day. It is replaced every minute, and when the node stops. */
+/** File with the results of the last hour. It is replaced every minute, and when the node stops. */
 public final class TrafficFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TrafficFile.class);
   private static final Duration INTERVAL = Duration.ofMinutes(1);
@@ -32,7 +32,7 @@ public final class TrafficFile implements AutoCloseable {
         return new TrafficFile(
             file, new TrafficHistory(SavedTraffic.parseFrom(SmallFile.read(file))));
       } catch (IOException e) {
-        LOG.warn("rates of the last day are lost, counting again error=\"{}\"", e.getMessage());
+        LOG.warn("rates of the last hour are lost, counting again error=\"{}\"", e.getMessage());
       }
     }
     return new TrafficFile(file, new TrafficHistory());
@@ -62,7 +62,7 @@ public final class TrafficFile implements AutoCloseable {
     try {
       save();
     } catch (IOException e) {
-      LOG.warn("cannot save the rates of the last day error=\"{}\"", e.getMessage());
+      LOG.warn("cannot save the rates of the last hour error=\"{}\"", e.getMessage());
     }
   }
 }

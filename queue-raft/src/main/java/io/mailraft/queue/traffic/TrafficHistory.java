@@ -29,13 +29,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Results of the deliveries of the last day, by minute, zone and remote host. Thread-safe.
+ * Results of the deliveries of the last hour, by minute, zone and remote host. Thread-safe.
  *
  * <p>Times are those of the log, so all nodes have the same counts.
  */
 public final class TrafficHistory {
   /** Number of minutes that are kept. */
-  public static final int MINUTES_MAX = 24 * 60;
+  public static final int MINUTES_MAX = 60;
 
   /** Maximum number of zones. The mail of further ones counts under an empty name. */
   private static final int ZONES_MAX = 200;
@@ -71,8 +71,8 @@ public final class TrafficHistory {
   private static final int HOST_RESULTS = 5;
   private static final int HOUR = 60;
 
-  /** A day that begins within an hour is a part of 25 hours. */
-  private static final int HOURS = 25;
+  /** The last 60 minutes are parts of two hours. */
+  private static final int HOURS = 2;
 
   /** Categories are counted by ten minutes, and the last hour is a part of seven such periods. */
   private static final int CATEGORY_MINUTES = 10;

@@ -1,5 +1,5 @@
 /**
- * Counts of the results of deliveries, by minute, for the last day.
+ * Counts of the results of deliveries, by minute, for the last hour.
  *
  * <h2>Purpose</h2>
  *

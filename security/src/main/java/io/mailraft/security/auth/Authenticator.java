@@ -6,6 +6,7 @@ import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AccountIds;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ApiKey;
 import io.mailraft.security.account.ClusterAccount;
@@ -529,5 +530,15 @@ public final class Authenticator implements AutoCloseable {
   @Override
   public void close() {
     checks.close();
+  }
+
+  /**
+   * Returns whether another account of the cluster has the name of the account with this id now.
+   */
+  public boolean isReplaced(String id) {
+    return cluster
+        .find(AccountIds.name(id))
+        .filter(found -> !found.account().id().equals(id))
+        .isPresent();
   }
 }

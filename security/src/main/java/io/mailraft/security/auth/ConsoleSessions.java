@@ -1,10 +1,17 @@
 package io.mailraft.security.auth;
 
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SessionInfo;
+import io.mailraft.api.credentials.SignInMethod;
 import io.mailraft.api.credentials.StoredLogin;
 import io.mailraft.api.credentials.StoredSession;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ConsoleSettings;
+import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
@@ -22,6 +29,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -55,17 +63,29 @@ public final class ConsoleSessions {
   private static final int SESSIONS_PER_ACCOUNT_MAX = 50;
 
   private static final int PAGE = 1000;
+  private static final int ID_CHARS = 12;
   private static final int TOKEN_BYTES = 32;
 
   private final KeyValueStore entries;
   private final Authenticator authenticator;
   private final InstantSource clock;
   private final SecureRandom random = new SecureRandom();
+  private volatile CurrentSettings document = Optional::empty;
 
   ConsoleSessions(KeyValueStore entries, Authenticator authenticator, InstantSource clock) {
     this.entries = entries;
     this.authenticator = authenticator;
     this.clock = clock;
+  }
+
+  /** Sets the source of the cluster document, which decides how users can sign in. */
+  public void follow(CurrentSettings current) {
+    document = current;
+  }
+
+  /** Returns how users can sign in now. */
+  public ConsoleSettings settings() {
+    return document.get().map(ClusterDocumentSettings::console).orElse(ConsoleSettings.DEFAULT);
   }
 
   /**
@@ -158,7 +178,8 @@ public final class ConsoleSessions {
    * @throws AccountException if the account has begun too many sessions
    * @throws QueueException if the result is unknown after a timeout
    */
-  public Optional<Token> begin(String token) throws AccountException, QueueException {
+  public Optional<Token> begin(String token, InetAddress client)
+      throws AccountException, QueueException {
     Optional<Row<StoredLogin>> row = entries.get(LOGINS, key(token));
     Optional<StoredLogin> login = row.map(Row::value);
     if (login.isEmpty()
@@ -166,7 +187,7 @@ public final class ConsoleSessions {
         || account(login.get().getSession()).isEmpty()) {
       return Optional.empty();
     }
-    return begin(login.get().getSession(), List.of(row.get().deletion()));
+    return begin(login.get().getSession(), client, List.of(row.get().deletion()));
   }
 
   /**
@@ -175,12 +196,59 @@ public final class ConsoleSessions {
    * @throws AccountException if the account cannot use the console, or has begun too many sessions
    * @throws QueueException if the result is unknown after a timeout
    */
-  public Token begin(Account account) throws AccountException, QueueException {
-    return begin(session(account), List.of())
+  public Token begin(Account account, InetAddress client) throws AccountException, QueueException {
+    if (!settings().passwords()) {
+      throw new AccountException(
+          Reason.FORBIDDEN,
+          "passwords are switched off for the console; use single sign-on or a login link");
+    }
+    return begin(session(account).toBuilder().setMethod(SignInMethod.PASSWORD).build(), client);
+  }
+
+  /**
+   * Begins a session of a user whom the provider has authenticated. It has the roles that the
+   * cluster document gives to the user's groups at each moment.
+   *
+   * @throws AccountException if no group of the user has a role, or the user has begun too many
+   *     sessions
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Token begin(OpenIdConnect provider, OpenIdClient.User user, InetAddress client)
+      throws AccountException, QueueException {
+    List<String> groups =
+        user.groups().stream()
+            .distinct()
+            .filter(group -> !provider.rights(List.of(group)).isEmpty())
+            .toList();
+    if (groups.isEmpty()) {
+      throw new AccountException(
+          Reason.FORBIDDEN, "no group in the claim " + provider.groupsClaim() + " has a role");
+    }
+    return begin(
+        StoredSession.newBuilder()
+            .setAccount(accountName(user))
+            .setMethod(SignInMethod.SINGLE_SIGN_ON)
+            .setIssuer(provider.issuer().toString())
+            .addAllGroups(groups)
+            .build(),
+        client);
+  }
+
+  /**
+   * Returns the name of a user in the audit log. No account can have it, so the user owns no
+   * messages.
+   */
+  public static String accountName(OpenIdClient.User user) {
+    return user.name() + ": sso";
+  }
+
+  private Token begin(StoredSession session, InetAddress client)
+      throws AccountException, QueueException {
+    return begin(session, client, List.of())
         .orElseThrow(() -> new IllegalStateException("two random tokens are equal"));
   }
 
-  private Optional<Token> begin(StoredSession session, List<EntryChange> login)
+  private Optional<Token> begin(StoredSession session, InetAddress client, List<EntryChange> login)
       throws AccountException, QueueException {
     if (!session.getOperator() && count(session.getAccount()) >= SESSIONS_PER_ACCOUNT_MAX) {
       throw new AccountException(
@@ -194,6 +262,7 @@ public final class ConsoleSessions {
         SESSIONS.put(
             key(token.text()),
             session.toBuilder()
+                .setAddress(client.getHostAddress())
                 .setSinceMillis(clock.millis())
                 .setUntilMillis(token.untilMillis())
                 .build(),
@@ -234,7 +303,70 @@ public final class ConsoleSessions {
                     .map(account -> new Session(account, session.getUntilMillis())));
   }
 
+  /** Returns the sessions that can be used, newest first. */
+  public List<SessionInfo> list() {
+    return entries
+        .all(SESSIONS, "")
+        .filter(row -> isOpen(row.value()))
+        .flatMap(row -> account(row.value()).map(account -> info(row, account)).stream())
+        .sorted(Comparator.comparingLong(SessionInfo::getSinceMillis).reversed())
+        .limit(PAGE)
+        .toList();
+  }
+
+  private static SessionInfo info(Row<StoredSession> row, Account account) {
+    StoredSession session = row.value();
+    return SessionInfo.newBuilder()
+        .setId(row.key().substring(0, ID_CHARS))
+        .setAccount(session.getAccount())
+        .addAllRoles(
+            account.rights().stream().sorted().map(right -> Role.valueOf(right.name())).toList())
+        .setMethod(
+            switch (session.getMethod()) {
+              case PASSWORD -> "password";
+              case SINGLE_SIGN_ON -> "single sign-on";
+              case LINK, UNRECOGNIZED -> "link";
+            })
+        .setAddress(session.getAddress())
+        .setSinceMillis(session.getSinceMillis())
+        .setUntilMillis(session.getUntilMillis())
+        .build();
+  }
+
+  /**
+   * Ends the session with an id of {@link #list}.
+   *
+   * @throws AccountException if there is no such session
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void endById(String id) throws AccountException, QueueException {
+    List<Row<StoredSession>> found =
+        id.length() == ID_CHARS ? entries.list(SESSIONS, id, "", 1) : List.of();
+    if (found.isEmpty() || !isOpen(found.getFirst().value())) {
+      throw new AccountException(Reason.UNKNOWN, "there is no open session " + id);
+    }
+    markEnded(found.getFirst().key());
+  }
+
   private Optional<Account> account(StoredSession session) {
+    if (session.getMethod() == SignInMethod.SINGLE_SIGN_ON) {
+      return settings()
+          .oidc()
+          .filter(provider -> provider.issuer().toString().equals(session.getIssuer()))
+          .map(provider -> provider.rights(session.getGroupsList()))
+          .filter(rights -> !rights.isEmpty())
+          .map(
+              rights ->
+                  new Account(
+                      session.getAccount(),
+                      rights.contains(AccessRight.ADMIN),
+                      rights,
+                      AccountLimits.ANY_DOMAIN,
+                      ""));
+    }
+    if (session.getMethod() == SignInMethod.PASSWORD && !settings().passwords()) {
+      return Optional.empty();
+    }
     return session.getOperator()
         ? Optional.of(
             new Account(

@@ -169,11 +169,13 @@ class MessageOwnerTest {
     }
     for (String form : MESSAGE_PATHS) {
       String unknown = answer(answers, form.formatted(UNKNOWN)).body();
+      // The content of others needs the right operate.
+      int found = account.equals("reader") && form.startsWith("/fetch/") ? 403 : 200;
       for (String id : ids.values()) {
         HttpResponse<String> answer = answer(answers, form.formatted(id));
         assertThat(answer.statusCode())
             .as("%s reads %s", account, answer.uri())
-            .isEqualTo(readable.contains(id) ? 200 : 404);
+            .isEqualTo(readable.contains(id) ? found : 404);
         if (answer.statusCode() == 404) {
           assertThat(answer.body()).isEqualTo(unknown.replace(UNKNOWN, id));
         }
@@ -233,7 +235,7 @@ class MessageOwnerTest {
   }
 
   @Test
-  void i12_the_right_read_covers_all_messages() throws Exception {
+  void i12_the_right_read_covers_all_messages_without_their_content() throws Exception {
     assertReads("reader", "alice", "bob", ANONYMOUS, "claimed");
   }
 

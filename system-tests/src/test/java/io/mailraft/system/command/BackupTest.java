@@ -130,6 +130,11 @@ class BackupTest {
       NodeProcess node = lost.node("n1");
       run(node, 0, "suppression", "add", "ada@example.net", "--reason", "asked");
       run(node, 0, "dkim", "generate", "example.com", "--selector", "s1");
+      run(node, 0, "send", "bob@example.net");
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "the mail is counted",
+          () -> run(node, 0, "stats").contains("100.00%"));
       run(node, 0, "backup", older);
       run(node, 0, "backup", "--passphrase-file", passphrase, olderEncrypted);
       assertThat(run(node, 0, "node", "rotate-keys"))
@@ -160,6 +165,7 @@ class BackupTest {
           .contains("nobody has changed the backup", "--without-secrets");
       run(node, 0, "restore", file, "--passphrase-file", passphrase, "--without-secrets");
       assertThat(run(node, 0, "suppression", "list")).contains("ada@example.net");
+      assertThat(run(node, 0, "stats")).containsPattern("TOTAL +1 +1 ");
     }
     try (LocalCluster cluster = start()) {
       NodeProcess node = cluster.node("n1");

@@ -214,7 +214,7 @@ class TrafficTest {
               TrafficGrpc.getGetTrafficMethod(),
               request.setSite("127.0.0.1").setZone("default").build(),
               ClusterRun.TIMEOUT);
-      assertThat(site.getDay().getDelivered()).isPositive();
+      assertThat(site.getMinutesList()).anyMatch(minute -> minute.getDelivered() > 0);
       assertThat(site.getMinutesCount()).isEqualTo(5);
       assertThat(
               client
@@ -222,17 +222,16 @@ class TrafficTest {
                       TrafficGrpc.getGetTrafficMethod(),
                       request.setSite("mx.example.org").build(),
                       ClusterRun.TIMEOUT)
-                  .getDay()
-                  .getDelivered())
-          .isZero();
+                  .getMinutesList())
+          .allMatch(minute -> minute.getDelivered() == 0);
       assertThatThrownBy(
               () ->
                   client.call(
                       TrafficGrpc.getGetTrafficMethod(),
-                      request.setMinutes(1_441).build(),
+                      request.setMinutes(61).build(),
                       ClusterRun.TIMEOUT))
           .isInstanceOf(AdminRefusedException.class)
-          .hasMessageContaining("minutes: must be 1 to 1440");
+          .hasMessageContaining("minutes: must be 1 to 60");
     }
   }
 
@@ -249,7 +248,7 @@ class TrafficTest {
           views.clear();
           views.add(
               JsonParser.parseString(mailraft("top", "--output", "json").text()).getAsJsonObject());
-          JsonObject day = views.getFirst().getAsJsonObject("traffic").getAsJsonObject("day");
+          JsonObject day = views.getFirst().getAsJsonObject("day");
           return day.get("deferred").getAsInt() >= REFUSED;
         });
     JsonObject site =

@@ -57,7 +57,7 @@ class ConsoleIncidentTest {
     console.signIn(ConsoleBrowser.loginLink(run.cluster.node("n2")));
     Page page = console.page();
     Locator problem =
-        page.locator(".problems li", new Page.LocatorOptions().setHasText("Automatic action"));
+        page.locator(".problems li", new Page.LocatorOptions().setHasText("blocks the source"));
     assertThat(problem).containsText("client host blocked");
     console.savePicture("incident-overview");
 
@@ -76,11 +76,11 @@ class ConsoleIncidentTest {
     page.keyboard().press("Escape");
     Await.until(ClusterRun.TIMEOUT, "all arrived", () -> provider.arrived(DOMAIN) == DELIVERIES);
 
-    console.show("zones/bulk");
+    console.show("sources/127.0.0.11");
     console.button("Suspend source").click();
     page.getByLabel("Reason").fill("until the provider removes it");
     page.keyboard().press("Enter");
-    assertThat(console.button("Resume source")).isVisible();
+    assertThat(console.button("Resume source").first()).isVisible();
     console.show("");
     assertThat(page.locator(".headline")).containsText("0 deliveries in the queue");
     console.savePicture("incident-end");

@@ -89,6 +89,9 @@ class ConsoleTest {
     console = ConsoleBrowser.open(node);
     page = console.page();
     console.signIn(ConsoleBrowser.loginLink(node));
+    // No mail was delivered yet.
+    assertThat(page.locator(".steps")).containsText("Add a sender domain");
+    console.savePicture("first-steps");
   }
 
   @AfterAll
@@ -144,7 +147,14 @@ class ConsoleTest {
     visits.put("messages", new Visit("messages?q=exe", subject));
     visits.put("messages/*", new Visit("messages/" + id, reply));
     visits.put("sites", new Visit("sites", "127.0.0.1:" + sink.port()));
-    visits.put("sites/*", new Visit("sites/127.0.0.1%3A" + sink.port() + "?zone=default", reply));
+    visits.put("receivers/*", new Visit("receivers/127.0.0.1%3A" + sink.port(), reply));
+    visits.put("deliverability", new Visit("deliverability?days=1", "127.0.0.1:" + sink.port()));
+    visits.put("accounts/*", new Visit("accounts/shop", "shop.example"));
+    visits.put("sources", new Visit("sources", "127.0.0.1"));
+    visits.put("sources/*", new Visit("sources/127.0.0.1", "127.0.0.1:" + sink.port()));
+    visits.put("nodes", new Visit("nodes", "this node"));
+    visits.put("nodes/*", new Visit("nodes/n1", "50 connections"));
+    visits.put("settings/sessions", new Visit("settings/sessions", "End session"));
     visits.put("zones", new Visit("zones", "refuses our mail"));
     visits.put("zones/*", new Visit("zones/default", "addresses of the node"));
     visits.put("domains", new Visit("domains", "mail2026"));
@@ -164,6 +174,8 @@ class ConsoleTest {
     console.show("messages/" + id);
     assertThat(page.locator("h1")).containsText(subject);
     assertThat(page.locator(".waiting")).containsText(reply);
+    console.button("Read header and text").click();
+    assertThat(page.locator("pre.content")).containsText("Subject: =?utf-8?B?");
   }
 
   /** Creates an entry for each list of the console. */

@@ -94,6 +94,7 @@ final class ModuleRules {
     "com.amazon..",
     "com.github.benmanes..",
     "com.linecorp..",
+    "com.nimbusds..",
     "io.micrometer..",
     "io.prometheus..",
     "net.bytebuddy..",

@@ -1,14 +1,18 @@
 // Deliveries that match the filters in the address, and operations on all of them.
-import { useEffect, useState } from "preact/hooks";
+import { useContext, useEffect, useState } from "preact/hooks";
 import { paths, post } from "../api.js";
 import { useCall } from "../live.js";
 import { OperationButtons } from "../operations.js";
 import { link } from "../router.js";
 import { FilterBar, selectionOf } from "../selection.js";
-import { Age, Empty, Problem, State, Table, Text, Time, html, words } from "../ui.js";
+import { SuspensionButton } from "../suspension.js";
+import { Age, Cluster, Empty, Problem, State, Table, Text, Time, html, openDeliveries, words } from "../ui.js";
 import { QueueTabs } from "./queue.js";
 
 const PAGE_SIZE = 100;
+const OPEN = ["queued", "claimed", "deferred", "held"];
+
+const prefixed = (selection) => Object.fromEntries(Object.entries(selection).map(([field, value]) => ["selection." + field, value]));
 
 /** Loads pages of a selection, one after another. */
 function useDeliveries(selection) {
@@ -32,15 +36,25 @@ function useDeliveries(selection) {
 export function Deliveries({ route }) {
   const selection = selectionOf(route.query);
   const { deliveries, next, loading, error, more, reload } = useDeliveries(selection);
+  // Only open deliveries are counted.
+  const isCounted = next && (selection.states ?? []).every((state) => OPEN.includes(state));
+  const counted = useCall(isCounted ? paths.queue({ by: "zone", ...prefixed(selection) }) : undefined, true);
+  const total = isCounted && !counted.loading && counted.data?.total ? openDeliveries(counted.data.total) : 0;
+  const { suspensions, reload: reloadStatus } = useContext(Cluster);
+  const suspension = (kind, name) =>
+    html`<${SuspensionButton} kind=${kind} name=${name} suspended=${suspensions.some((item) => item.kind === kind && item.name === name)} onDone=${reloadStatus} />`;
   return html`
     <h1>Queue</h1>
     <${QueueTabs} page="deliveries" />
     <${FilterBar} query=${route.query} />
-    <${OperationButtons} selection=${selection} onDone=${reload} />
+    <${OperationButtons} selection=${selection} onDone=${reload}>
+      ${selection.domains?.length === 1 && suspension("domain", selection.domains[0])}
+      ${selection.accounts?.length === 1 && suspension("account", selection.accounts[0])}
+    <//>
     <${Problem} error=${error} />
     ${selection.tags?.length === 1 && html`<${TagEnd} key=${selection.tags[0]} tag=${selection.tags[0]} />`}
-    ${deliveries.length > 0 && html`<${DeliveryTable} deliveries=${deliveries} />`}
-    ${deliveries.length === 0 && !error && (loading || next ? "" : html`<${Empty}>No delivery matches.<//>`)}
+    ${deliveries.length > 0 && html`<${DeliveryTable} deliveries=${deliveries} total=${next && total} />`}
+    ${deliveries.length === 0 && !error && (loading || next ? "" : html`<${Empty}>No delivery matches. ${selection.categories && "This list has only the last refusal of each delivery, and only while its timeline is kept."}<//>`)}
     <p>
       ${next && html`<button type="button" disabled=${loading} onClick=${more}>More</button>`}
       ${loading && html` <span class="muted" role="status">Loading…</span>`}
@@ -53,8 +67,8 @@ function TagEnd({ tag }) {
   return end ? html`<p role="status">Estimated end of the queued mail with the tag <${Text} value=${tag} />: <${Time} at=${end} /></p>` : null;
 }
 
-const DeliveryTable = ({ deliveries }) => html`
-  <${Table} label="Deliveries">
+const DeliveryTable = ({ deliveries, total }) => html`
+  <${Table} label="Deliveries" total=${total}>
     <thead>
       <tr><th>Recipient</th><th>Subject</th><th>State</th><th>Age</th><th>Next attempt</th><th>Zone</th><th>Last reply</th></tr>
     </thead>

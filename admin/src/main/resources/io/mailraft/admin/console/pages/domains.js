@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { paths, post, remove } from "../api.js";
 import { useCall } from "../live.js";
+import { useStatistics } from "../report.js";
 import { link, open } from "../router.js";
 import { Choice, CopyButton, DialogButton, Empty, Field, Problem, Result, State, Table, Text, Time, html, useAction, useRole } from "../ui.js";
 
@@ -12,6 +13,7 @@ const ALGORITHMS = [
 
 export function Domains() {
   const call = useCall(paths.keys());
+  const used = (useStatistics({ by: "domain" }).data?.rows ?? []).map((row) => row.name).filter(Boolean);
   const [name, setName] = useState("");
   const show = (event) => {
     event.preventDefault();
@@ -23,24 +25,25 @@ export function Domains() {
       <${Field} label="Sender domain" placeholder="example.com" value=${name} onInput=${setName} required />
       <button class="primary">Check</button>
     </form>
-    <${Result} call=${call}>${(data) => html`<${DomainTable} keys=${data.keys} />`}<//>
+    <${Result} call=${call}>${(data) => html`<${DomainTable} keys=${data.keys} used=${used} />`}<//>
   `;
 }
 
-function DomainTable({ keys }) {
-  const domains = Map.groupBy(keys, (key) => key.domain);
+/** @param used sender domains of recent mail, which can lack keys */
+function DomainTable({ keys, used }) {
+  const domains = new Map([...used.map((domain) => [domain, []]), ...Map.groupBy(keys, (key) => key.domain)]);
   if (domains.size === 0) {
     return html`<${Empty}>No domain has a DKIM key yet. Check a domain to create one.<//>`;
   }
   return html`
-    <${Table} label="Domains with DKIM keys">
+    <${Table} label="Sender domains">
       <thead><tr><th>Domain</th><th>Keys</th><th>DNS records</th></tr></thead>
       <tbody>
         ${[...domains].map(
           ([domain, items]) => html`
             <tr key=${domain}>
               <th><a href=${link(["domains", domain])}><${Text} value=${domain} /></a></th>
-              <td>${items.map((key) => html`<span class="item">${key.selector} <${State} value=${key.state} /></span>`)}</td>
+              <td>${items.length === 0 && "none"}${items.map((key) => html`<span class="item">${key.selector} <${State} value=${key.state} /></span>`)}</td>
               <td>${[...new Set(items.map((key) => key.record).filter(Boolean))].join(", ")}</td>
             </tr>
           `,
@@ -56,6 +59,7 @@ export function Domain({ name }) {
   return html`
     <p class="back"><a href=${link(["domains"])}>Domains</a></p>
     <h1><${Text} value=${name} /></h1>
+    <p class="actions"><a href=${link(["deliverability"], { domain: name })}>Deliverability</a></p>
     <section aria-labelledby="checks">
       <h2 id="checks">Requirements of receivers</h2>
       ${!check.data && !check.error && html`<p class="muted">The check takes up to 8 seconds.</p>`}

@@ -1,13 +1,16 @@
 // One message: why it waits, what can be done, and what happened to it.
 import { useEffect, useState } from "preact/hooks";
-import { get, paths } from "../api.js";
+import { get, paths, post } from "../api.js";
 import { useCall } from "../live.js";
+import { LogSearch } from "../log.js";
+import { ObjectLink } from "../restrictions.js";
 import { changeFilters } from "../router.js";
 import { Timeline } from "../timeline.js";
-import { CopyButton, Empty, Problem, Result, State, Table, Text, Time, html, plural, words } from "../ui.js";
+import { CopyButton, Empty, Problem, Result, State, Table, Text, Time, html, plural, useAction, useRole, words } from "../ui.js";
 import { WaitingPanel } from "../waiting.js";
 
 const EVENTS_PAGE = 1000;
+const OPEN = ["queued", "claimed", "deferred", "held"];
 
 export function Message({ route, name: id }) {
   const message = useCall(paths.message(id));
@@ -28,6 +31,7 @@ export function Message({ route, name: id }) {
     <${Result} call=${message}>
       ${(data) => html`<${Details} message=${data} why=${why} events=${events} seq=${Number(route.query.get("seq") ?? 0)} reload=${reload} />`}
     <//>
+    ${message.error?.status === 404 && html`<${LogSearch} key=${id} text=${id} />`}
   `;
 }
 
@@ -60,18 +64,20 @@ function Details({ message, why, events, seq, reload }) {
         <div><dt>From</dt><dd><${Text} value=${message.from || "<>"} /></dd></div>
         <div><dt>To</dt><dd>${deliveries.length === 1 ? html`<${Text} value=${deliveries[0].recipient} />` : plural(message.recipients, "recipient")}</dd></div>
         <div><dt>Accepted</dt><dd><${Time} at=${message.accepted} /></dd></div>
-        ${message.user && html`<div><dt>Account</dt><dd><${Text} value=${message.user} /></dd></div>`}
+        ${message.user && html`<div><dt>Account</dt><dd><${ObjectLink} kind="account" value=${message.user} /></dd></div>`}
         ${message.tags?.length > 0 && html`<div><dt>Tags</dt><dd><${Text} value=${message.tags.join(", ")} /></dd></div>`}
+        ${message.messageId && html`<div><dt>Message-ID</dt><dd><${Text} value=${message.messageId} /></dd></div>`}
         <div><dt>Id</dt><dd><code>${message.id}</code> <${CopyButton} text=${message.id} label="Copy the id" /></dd></div>
       </dl>
     </header>
     <${Problem} error=${why.error?.status === 404 && !why.error.unsupported ? undefined : why.error} />
-    ${waiting.slice(0, 1).map((delivery) => html`<${WaitingPanel} id=${message.id} delivery=${delivery} alone=${waiting.length === 1} onDone=${reload} />`)}
+    ${waiting.slice(0, 1).map((delivery) => html`<${WaitingPanel} id=${message.id} delivery=${delivery} alone=${deliveries.length === 1} onDone=${reload} />`)}
     ${deliveries.length > 1 && html`<${Recipients} deliveries=${deliveries} selected=${selected} />`}
+    ${deliveries.some((delivery) => OPEN.includes(delivery.state)) && html`<${Content} id=${message.id} />`}
     <section aria-labelledby="timeline">
       <h2 id="timeline">Timeline${selected && deliveries.length > 1 && html` of <${Text} value=${selected.recipient} />`}</h2>
       <${Problem} error=${events.error} />
-      ${shown?.length > 0 ? html`<${Timeline} events=${shown} />` : html`<${Empty}>No events are stored.<//>`}
+      ${shown?.length > 0 ? html`<${Timeline} events=${shown} recipients=${!selected} />` : html`<${Empty}>No events are stored.<//>`}
       ${events.next && html`<p class="muted">Only the first ${EVENTS_PAGE} events are shown.</p>`}
     </section>
   `;
@@ -110,3 +116,26 @@ const Recipients = ({ deliveries, selected }) => html`
     <//>
   </section>
 `;
+
+/** Header and text of a message. Markup is shown as text, so nothing of the message runs or loads. */
+function Content({ id }) {
+  const [content, setContent] = useState();
+  const { running, error, run } = useAction();
+  const read = async () => setContent(await run(() => post(paths.content(id))));
+  return (
+    useRole("OPERATE") &&
+    html`
+      <section aria-labelledby="content">
+        <h2 id="content">Content</h2>
+        <${Problem} error=${error} />
+        ${content
+          ? html`
+              <pre class="content" tabindex="0"><${Text} value=${content.header + "\n\n" + content.text} /></pre>
+              ${content.parts.length > 1 && html`<p class="muted">Parts: <${Text} value=${content.parts.join(", ")} /></p>`}
+              ${content.truncated && html`<p class="muted">Only the beginning is shown.</p>`}
+            `
+          : html`<p><button type="button" disabled=${running} onClick=${read}>Read header and text</button> <span class="muted">The audit log records it.</span></p>`}
+      </section>
+    `
+  );
+}

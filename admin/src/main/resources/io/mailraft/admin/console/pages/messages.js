@@ -1,12 +1,14 @@
-// Search for messages by recipient, sender, subject, tag or id.
+// Search for messages by recipient, sender, subject, Message-ID, tag or id.
 import { useEffect, useState } from "preact/hooks";
 import { get, paths } from "../api.js";
+import { LogSearch } from "../log.js";
 import { changeFilters, link, open } from "../router.js";
 import { Choice, Empty, Problem, State, Table, Text, Time, html, number } from "../ui.js";
 
 const ID = /^[0-9a-f]{18}$/;
+const DOMAIN = /^[^\s.]+\.\S+$/;
 const PAGE_SIZE = 50;
-const STATES = [["", "any"], "queued", "claimed", "deferred", "held", "delivered", "bounced", "expired", "cancelled"];
+const STATES = [["", "any"], "queued", ["claimed", "in progress"], "deferred", "held", "delivered", "bounced", "expired", "cancelled"];
 
 /** Opens the message with this id, or searches for the text. */
 export function search(text) {
@@ -25,9 +27,13 @@ function searches(text, state) {
   if (text.startsWith("@")) {
     return [{ recipient: text, state }];
   }
-  return text.includes("@")
-    ? [{ recipient: text, state }, { sender: text, state }]
-    : [{ subject: text, state }, { tag: text, state }];
+  if (text.startsWith("<")) {
+    return [{ messageId: text, state }];
+  }
+  if (text.includes("@")) {
+    return [{ recipient: text, state }, { sender: text, state }, { messageId: text, state }];
+  }
+  return [{ subject: text, state }, { tag: text, state }, ...(DOMAIN.test(text) ? [{ recipient: "@" + text, state }] : [])];
 }
 
 const newestFirst = (one, other) => (one.id < other.id ? 1 : -1);
@@ -56,11 +62,11 @@ function useSearch(text, state) {
 export function Messages({ route }) {
   const text = route.query.get("q") ?? "";
   const state = route.query.get("state") ?? "";
-  const { messages, open: rest, loading, error, more } = useSearch(text, state);
+  const { key, messages, open: rest, loading, error, more } = useSearch(text, state);
   return html`
     <h1>Messages</h1>
     <div class="toolbar">
-      <${SearchForm} value=${text} label="Recipient, sender, words of the subject, tag or id" />
+      <${SearchForm} value=${text} label="Address, domain, Message-ID, words of the subject, tag or id" />
       <${Choice} label="State" value=${state} options=${STATES} onChange=${(value) => changeFilters({ state: value })} />
     </div>
     <${Problem} error=${error} />
@@ -70,6 +76,7 @@ export function Messages({ route }) {
       ${rest.length > 0 && html`<button type="button" disabled=${loading} onClick=${more}>More</button>`}
       ${loading && html` <span class="muted" role="status">Searching…</span>`}
     </p>
+    ${text.indexOf("@") > 0 && key === `${state} ${text}` && html`<${LogSearch} key=${text} text=${text} atOnce=${messages.length === 0} />`}
   `;
 }
 

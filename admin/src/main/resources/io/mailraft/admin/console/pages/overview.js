@@ -1,40 +1,41 @@
 // Overview: is mail flowing, and if not, why?
-import { useContext, useEffect } from "preact/hooks";
+import { useContext } from "preact/hooks";
 import { paths } from "../api.js";
 import { useCall } from "../live.js";
 import { ProblemList } from "../problems.js";
+import { periodOf, useStatistics } from "../report.js";
 import { link } from "../router.js";
+import { FirstSteps } from "../steps.js";
 import { RESULTS, TrafficLines } from "../traffic.js";
-import { Cluster, Result, State, Table, Tabs, compact, html, number, openDeliveries, plural } from "../ui.js";
+import { Cluster, Result, State, Table, compact, html, number, openDeliveries, plural } from "../ui.js";
+import { NodeTable } from "./nodes.js";
 
-const RANGES = { 60: "1 hour", 360: "6 hours", 1440: "1 day" };
 const RECENT_MINUTES = 5;
 
-export function Overview({ route }) {
-  const minutes = Number(route.query.get("minutes")) in RANGES ? Number(route.query.get("minutes")) : 60;
+export function Overview() {
   const traffic = useCall(paths.traffic({ minutes: 60 }), true);
-  // Longer ranges are read once a minute, because they are large.
-  const chart = useCall(minutes === 60 ? undefined : paths.traffic({ minutes }));
-  useEffect(chart.reload, [traffic.data?.fromMillis]);
   const problems = useCall(paths.problems(), true);
+  const { from, to } = periodOf(new URLSearchParams({ days: 1 }));
+  const day = useStatistics({ fromMillis: from, toMillis: to }).data?.total.sum;
+  const ever = useStatistics(day?.delivered === 0 ? { fromMillis: 1 } : undefined).data?.total.sum;
+  const isNew = ever?.delivered === 0 && traffic.data?.minutes.every((minute) => minute.delivered === 0);
   return html`
     <${Headline} traffic=${traffic.data} problems=${problems.data} />
-    ${traffic.data && html`<${Figures} traffic=${traffic.data} />`}
+    ${isNew ? html`<${FirstSteps} />` : traffic.data && html`<${Figures} traffic=${traffic.data} day=${day} />`}
     <section aria-labelledby="problems">
-      <h2 id="problems">Problems</h2>
+      <h2 id="problems">Problems${problems.data?.problems.length > 1 && html` <span class="muted">${problems.data.problems.length}, most harmful first</span>`}</h2>
       <${Result} call=${problems}>${(data) => html`<${ProblemList} problems=${data.problems} />`}<//>
     </section>
     <section aria-labelledby="traffic">
-      <h2 id="traffic">Deliveries per minute</h2>
-      <${Tabs}
-        label="Time range"
-        items=${Object.entries(RANGES).map(([value, text]) => [text, link([], { minutes: value === "60" ? "" : value }), Number(value) === minutes])}
-      />
-      <${Result} call=${minutes === 60 ? traffic : chart}>${(data) => html`<${TrafficLines} traffic=${data} />`}<//>
+      <h2 id="traffic">Deliveries per minute <a href=${link(["deliverability"], { days: 1 })}>Longer periods</a></h2>
+      <${Result} call=${traffic}>${(data) => html`<${TrafficLines} traffic=${data} />`}<//>
     </section>
     <div class="columns">
       <${Zones} />
-      <${Nodes} />
+      <section aria-labelledby="nodes">
+        <h2 id="nodes">Nodes</h2>
+        <${NodeTable} />
+      </section>
     </div>
   `;
 }
@@ -61,6 +62,11 @@ function verdict(traffic, problems, waiting) {
   }
   const recent = traffic.minutes.slice(-RECENT_MINUTES);
   const delivered = recent.some((minute) => minute.delivered > 0);
+  const failed = problems.find((problem) => ["node-down", "node-sick"].includes(problem.kind));
+  if (failed) {
+    const text = `${failed.node} is ${failed.kind === "node-down" ? "down" : "sick"}`;
+    return ["warn", delivered ? `Mail is flowing, but node ${text}` : `Node ${text}`];
+  }
   if (problems.some((problem) => problem.severity === "warning")) {
     if (waiting === 0) {
       return ["warn", delivered ? "Mail is flowing, with problems" : "No mail waits, but there are problems"];
@@ -73,7 +79,7 @@ function verdict(traffic, problems, waiting) {
   return ["plain", waiting > 0 ? `Nothing was delivered in the last ${RECENT_MINUTES} minutes` : "No mail at present"];
 }
 
-function Figures({ traffic }) {
+function Figures({ traffic, day }) {
   return html`
     <dl class="figures">
       ${RESULTS.map(
@@ -81,7 +87,7 @@ function Figures({ traffic }) {
           <div style=${{ "--figure": `var(${color})` }}>
             <dt>${label}</dt>
             <dd><b>${compact(traffic.last[name])}</b> per minute</dd>
-            <dd class="muted" title=${number(traffic.day[name])}>${compact(traffic.day[name])} in 24 hours</dd>
+            ${day && html`<dd class="muted" title=${number(day[name])}>${compact(day[name])} in 24 hours</dd>`}
           </div>
         `,
       )}
@@ -96,7 +102,7 @@ function Zones() {
       <h2 id="zones">Zones</h2>
       <${Table} label="Zones">
         <thead>
-          <tr><th>Zone</th><th class="number">Queued</th><th class="number">Claimed</th><th class="number">Deferred</th><th class="number">Held</th></tr>
+          <tr><th>Zone</th><th class="number">Queued</th><th class="number">In progress</th><th class="number">Deferred</th><th class="number">Held</th></tr>
         </thead>
         <tbody>
           ${zones.map(
@@ -113,42 +119,6 @@ function Zones() {
                     </td>
                   `,
                 )}
-              </tr>
-            `,
-          )}
-        </tbody>
-      <//>
-    </section>
-  `;
-}
-
-function NodeState({ node }) {
-  if (node.faults.length > 0) {
-    return html`<span class="state bad">sick: ${node.faults.join(", ")}</span>`;
-  }
-  return html`<span class="state ${node.live ? "good" : node.unknown ? "warn" : "bad"}">${node.live ? "up" : node.unknown ? "unknown" : "down"}</span>`;
-}
-
-function Nodes() {
-  const { nodes, node: own } = useContext(Cluster);
-  return html`
-    <section aria-labelledby="nodes">
-      <h2 id="nodes">Nodes</h2>
-      <${Table} label="Nodes">
-        <thead>
-          <tr><th>Node</th><th>State</th><th>Version</th><th>Addresses</th></tr>
-        </thead>
-        <tbody>
-          ${nodes.map(
-            (node) => html`
-              <tr>
-                <th>${node.name}${node.name === own && html` <span class="muted">this node</span>`}</th>
-                <td><${NodeState} node=${node} /></td>
-                <td>${node.version}</td>
-                <td>
-                  ${node.sources.join(", ")}
-                  ${node.absentSources.length > 0 && html` <span class="muted">absent: ${node.absentSources.join(", ")}</span>`}
-                </td>
               </tr>
             `,
           )}

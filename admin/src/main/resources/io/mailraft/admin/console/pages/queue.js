@@ -3,13 +3,16 @@ import { useContext } from "preact/hooks";
 import { paths } from "../api.js";
 import { useCall } from "../live.js";
 import { changeFilters, link } from "../router.js";
-import { Choice, Cluster, Empty, Result, Table, Tabs, Text, Time, clean, html, number, openDeliveries, plural, useSteadyRows, words } from "../ui.js";
+import { SuspensionButton } from "../suspension.js";
+import { ActionsHeader, Choice, Cluster, Empty, Result, Table, Tabs, Text, Time, clean, html, number, openDeliveries, plural, useSteadyRows } from "../ui.js";
+import { phaseTitle } from "../waiting.js";
 
-const GROUPS = { domain: "Domain", zone: "Zone", site: "Site", source: "Source", account: "Account" };
-const STATES = [["", "all"], "queued", "claimed", "deferred", "held"];
+const GROUPS = { domain: "Domain", zone: "Zone", site: "Receiver", source: "Source", account: "Account" };
+const STATES = [["", "all"], "queued", ["claimed", "in progress"], "deferred", "held"];
 
 /** Upper limits of the columns in minutes; the last column has no limit. */
 const AGES = [5, 10, 20, 40, 80, 160, 320, 640, 1280];
+const COLUMNS_MIN = 3;
 const HEAT_LEVELS = 6;
 
 export const QueueTabs = ({ page }) => html`
@@ -50,7 +53,12 @@ export function Queue({ route }) {
 
 function HeatMap({ data, by, filters, view }) {
   const [rows, hover] = useSteadyRows(data.rows, (row) => row.name, view);
+  const { suspensions, reload } = useContext(Cluster);
+  const isSuspended = (name) => suspensions.some((item) => item.kind === by && item.name === name);
   const most = Math.max(1, ...rows.flatMap((row) => row.ages));
+  // Columns for ages that no mail has reached are left out.
+  const columns = Math.max(COLUMNS_MIN, ...rows.map((row) => row.ages.findLastIndex((count) => count > 0) + 1));
+  const ages = (row) => Array.from({ length: columns }, (_, index) => row.ages[index] ?? 0);
   const selection = (row, more = {}) => link(["deliveries"], { ...filters, [by]: row.name, ...more });
   if (rows.length === 0) {
     return html`<${Empty}>The queue is empty.<//>`;
@@ -61,9 +69,9 @@ function HeatMap({ data, by, filters, view }) {
         <tr>
           <th>${GROUPS[by]}</th>
           <th class="number">Deliveries</th>
-          ${AGES.map((minutes) => html`<th class="number age">${ageText(minutes)}</th>`)}
-          <th class="number age">older</th>
-          <th>Reason</th>
+          ${[...AGES.map(ageText), "older"].slice(0, columns).map((text) => html`<th class="number age">${text}</th>`)}
+          <th>What most of it waits for</th>
+          <${ActionsHeader} />
         </tr>
       </thead>
       <tbody>
@@ -81,8 +89,16 @@ function HeatMap({ data, by, filters, view }) {
                 `,
               )}
               <td class="reason">
-                ${row.category && html`<a href=${selection(row, { category: row.category })}>${words(row.category)}</a>`}
-                ${row.reply && html` <${Text} class="reply" value=${row.reply} />`}
+                ${row.reason &&
+                html`
+                  ${phaseTitle(row.reason.phase)}
+                  ${row.reasonDeliveries < openDeliveries(row) && html` <span class="muted">(${number(row.reasonDeliveries)})</span>`}
+                  ${row.reason.phase !== "queued" && html`<br /><${Text} class="reply" value=${row.reason.detail} />`}
+                `}
+              </td>
+              <td>
+                ${row.name && ["domain", "zone", "account"].includes(by) &&
+                html`<${SuspensionButton} kind=${by} name=${row.name} suspended=${isSuspended(row.name)} tone="small" onDone=${reload} />`}
               </td>
             </tr>
           `,
@@ -93,7 +109,7 @@ function HeatMap({ data, by, filters, view }) {
           <th>All ${data.rowCount > rows.length ? number(data.rowCount) : ""}</th>
           <td class="number">${number(openDeliveries(data.total))}</td>
           ${ages(data.total).map((value) => html`<td class="number">${value > 0 ? number(value) : ""}</td>`)}
-          <td></td>
+          <td colspan="2"></td>
         </tr>
       </tfoot>
     <//>
@@ -105,7 +121,6 @@ function HeatMap({ data, by, filters, view }) {
   `;
 }
 
-const ages = (row) => Array.from({ length: AGES.length + 1 }, (_, index) => row.ages[index] ?? 0);
 const heat = (value, most) => (value === 0 ? 0 : 1 + Math.floor(((HEAT_LEVELS - 1) * Math.log(value + 1)) / Math.log(most + 1)));
 
 const ageFilters = (index) => ({

@@ -1,9 +1,10 @@
-// Settings: cluster document, accounts, webhooks, suppression list, audit log.
+// Settings: cluster document, accounts, sessions, webhooks, suppression list, audit log.
 import { link } from "../router.js";
 import { Tabs, html } from "../ui.js";
 import { Accounts } from "./settings/accounts.js";
 import { Audit } from "./settings/audit.js";
 import { ClusterDocument } from "./settings/document.js";
+import { Sessions } from "./settings/sessions.js";
 import { Suppressions } from "./settings/suppressions.js";
 import { Webhooks } from "./settings/webhooks.js";
 
@@ -11,6 +12,7 @@ import { Webhooks } from "./settings/webhooks.js";
 export const SETTINGS = {
   document: ["Cluster document", ClusterDocument],
   accounts: ["Accounts", Accounts],
+  sessions: ["Sessions", Sessions],
   webhooks: ["Webhooks", Webhooks],
   suppressions: ["Suppression list", Suppressions],
   audit: ["Audit log", Audit],

@@ -38,6 +38,12 @@ public final class DomainClaims {
    */
   public volatile Optional<String> watchedSite = Optional.empty();
 
+  /**
+   * Name of the site in the statistics; empty without a route. Read without the lock when outcomes
+   * are reported.
+   */
+  public volatile String receiver = "";
+
   /** The limit that was reported to {@link ClaimDemandListener}; empty if there is none. */
   public Optional<Integer> limit = Optional.empty();
 

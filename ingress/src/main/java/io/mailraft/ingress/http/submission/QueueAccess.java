@@ -1,6 +1,8 @@
 package io.mailraft.ingress.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.config.node.AccessRight;
@@ -11,6 +13,7 @@ import io.mailraft.mail.InputException;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
@@ -190,6 +193,51 @@ public final class QueueAccess {
           "counters of recipient domains include messages of accounts; authenticate as an account"
               + " with the right read");
     }
+  }
+
+  /**
+   * Returns statistics of the messages that the client may read.
+   *
+   * @throws IllegalArgumentException if the request is invalid
+   */
+  public GetStatisticsResponse statistics(
+      HttpCall exchange, GetStatisticsRequest request, LongReads.Read read) throws ApiException {
+    return queue.statistics(request, filter(exchange, AccessRight.READ), read);
+  }
+
+  /**
+   * Checks that the client may read the content of a message that it can see. If the message is not
+   * its own, the audit log records the read.
+   *
+   * @throws ApiException if the message is not the account's own, and the account lacks the right
+   *     {@code operate}
+   */
+  public void beginContentRead(
+      HttpCall exchange, OpenMessage message, SuppressionAccess.Audit audit) throws ApiException {
+    Optional<Account> stranger = stranger(exchange, message);
+    if (stranger.isPresent()) {
+      if (!has(stranger.get(), AccessRight.OPERATE)) {
+        throw lacks(stranger.get(), AccessRight.OPERATE);
+      }
+      audit.add(
+          stranger.get().name(),
+          exchange.client().getHostAddress(),
+          "read content",
+          message.id().toString());
+    }
+  }
+
+  /** Returns whether {@link #beginContentRead} would succeed. */
+  public boolean mayReadContent(HttpCall exchange, OpenMessage message) {
+    return stranger(exchange, message)
+        .map(account -> has(account, AccessRight.OPERATE))
+        .orElse(true);
+  }
+
+  private static Optional<Account> stranger(HttpCall exchange, OpenMessage message) {
+    return exchange
+        .account()
+        .filter(account -> !OwnerFilter.of(account.id()).includes(message.envelope()));
   }
 
   /** Returns the encryption for all cursors that clients receive. */

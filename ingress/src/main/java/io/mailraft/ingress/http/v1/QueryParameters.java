@@ -5,6 +5,10 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.queue.query.MessageQuery;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 
@@ -94,5 +98,19 @@ public final class QueryParameters {
   /** Returns an exception for an invalid value. */
   public static InputException invalid(String name, String problem, RuntimeException cause) {
     return new InputException(Fault.INVALID_PARAMETER, name + " " + problem, cause);
+  }
+
+  /** Returns a time in Unix milliseconds, or a default if the parameter is missing. */
+  public long time(String name, long missing) throws InputException {
+    String text = filter(name).orElse("");
+    if (text.isEmpty()) {
+      return missing;
+    }
+    try {
+      Instant time = OffsetDateTime.parse(text).toInstant();
+      return Math.clamp(time.toEpochMilli(), 0, MessageQuery.MILLIS_END);
+    } catch (DateTimeException | ArithmeticException e) {
+      throw invalid(name, "must be a time such as " + name + "=2026-01-31T10:00:00Z", e);
+    }
   }
 }

@@ -8,6 +8,7 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
@@ -29,8 +30,10 @@ final class MessageEndpoint implements BlockingCalls.Call {
 
   private final QueueAccess access;
   private final HeapBudget budget;
+  private final SuppressionAccess.Audit audit;
 
-  MessageEndpoint(QueueAccess access, HeapBudget budget) {
+  MessageEndpoint(QueueAccess access, HeapBudget budget, SuppressionAccess.Audit audit) {
+    this.audit = audit;
     this.access = access;
     this.budget = budget;
   }
@@ -39,6 +42,12 @@ final class MessageEndpoint implements BlockingCalls.Call {
   public void serve(HttpCall exchange) throws IOException, QueueException {
     QueueBrowser browser = access.browser(exchange);
     OpenMessage message = MessageLookup.find(exchange, browser);
+    if (!access.mayReadContent(exchange, message)) {
+      long bytes = StoredHeader.length(browser.content(message.id()));
+      respond(exchange, message, new StoredHeader(HeaderFields.parse(new byte[0]), bytes), browser);
+      return;
+    }
+    access.beginContentRead(exchange, message, audit);
     try (HeapReservation heap = budget.share(exchange.clientName())) {
       respond(exchange, message, StoredHeader.read(browser.content(message.id()), heap), browser);
     }

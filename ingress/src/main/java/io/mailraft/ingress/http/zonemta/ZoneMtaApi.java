@@ -29,7 +29,10 @@ public final class ZoneMtaApi {
    * @param router current routing rules and zones
    */
   public ZoneMtaApi(
-      SubmissionEndpoints shared, Supplier<Router> router, SuppressionAccess suppressions) {
+      SubmissionEndpoints shared,
+      Supplier<Router> router,
+      SuppressionAccess suppressions,
+      SuppressionAccess.Audit audit) {
     this.shared = shared;
     HttpSubmissionContext context = shared.context();
     QueueAccess access = shared.access();
@@ -38,8 +41,8 @@ public final class ZoneMtaApi {
     this.sendRaw = new SendRawEndpoint(context);
     this.counters = new CounterEndpoints(access, zones, context.clock());
     this.queued = new QueuedEndpoint(access, zones);
-    this.message = new MessageEndpoint(access, context.heap());
-    this.fetch = new FetchEndpoint(access);
+    this.message = new MessageEndpoint(access, context.heap(), audit);
+    this.fetch = new FetchEndpoint(access, audit);
     this.suppressions = new SuppressionListEndpoints(context, shared.spools(), suppressions);
     this.operations = new DeliveryOperationEndpoints(access, context.trusted(), context.clock());
   }

@@ -15,6 +15,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.api.log.TrimCounts;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.RequestKey;
 import java.util.List;
@@ -46,6 +47,16 @@ public final class RecordValidator {
       case REPORT -> report(record.getReport());
       case OPERATION -> operation(record.getOperation());
       case CLOSE_NOTIFICATION -> id(record.getCloseNotification().getNotification().getId());
+      case TRIM_COUNTS -> {
+        TrimCounts trim = record.getTrimCounts();
+        if (trim.getFromIndex() < 0 || trim.getBeforeIndex() < trim.getFromIndex()) {
+          throw new IllegalArgumentException(
+              "invalid range of the count journal: "
+                  + trim.getFromIndex()
+                  + " to "
+                  + trim.getBeforeIndex());
+        }
+      }
       case FENCE_KEYS -> {
         int shards = record.getFenceKeys().getShards();
         if (shards < 1) {

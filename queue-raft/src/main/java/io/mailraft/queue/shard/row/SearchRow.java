@@ -3,6 +3,7 @@ package io.mailraft.queue.shard.row;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.model.MessageId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,8 @@ public final class SearchRow {
     SENDER('s'),
     RECIPIENT('r'),
     TAG('t'),
-    SUBJECT_WORD('w');
+    SUBJECT_WORD('w'),
+    MESSAGE_ID('m');
 
     private final byte letter;
 
@@ -44,8 +46,10 @@ public final class SearchRow {
       MessageId id, StoredMessage message, List<StoredDelivery> deliveries) {
     List<String> tags = message.getEnvelope().getTagsList();
     List<Long> words = message.getEnvelope().getSubjectWordsList();
-    List<byte[]> keys = new ArrayList<>(1 + tags.size() + words.size() + deliveries.size());
+    List<byte[]> keys = new ArrayList<>(2 + tags.size() + words.size() + deliveries.size());
     keys.add(key(Kind.SENDER, message.getEnvelope().getSender(), id, 0));
+    keys.add(
+        key(Kind.MESSAGE_ID, MessageIdField.bare(message.getEnvelope().getMessageId()), id, 0));
     tags.forEach(tag -> keys.add(key(Kind.TAG, tag, id, 0)));
     words.forEach(word -> keys.add(key(Kind.SUBJECT_WORD, word, id, 0)));
     for (int i = 0; i < deliveries.size(); i++) {

@@ -42,8 +42,11 @@ import java.util.List;
  *                                                                     their end
  * event                  id, log index, ordinal   StoredEvent         timelines
  * event-stream           log index                EventRow            the events of a log entry
+ * count-journal          log index, part          StoredTallies       counts that the statistics
+ *                                                                     lack
  * search-index           SearchRow                -                   messages by sender,
- *                                                                     recipient, tag and subject
+ *                                                                     recipient, tag, subject and
+ *                                                                     Message-ID
  * shard-state            name                     see its keys        single rows about the whole
  *                                                                     shard
  * notification           millis, id, kind, seq    StoredNotification  open notifications, by the
@@ -84,6 +87,7 @@ public final class ShardKeys {
   public static final Table ENDED_EXPIRY = Table.queue("ended-expiry");
   public static final Table EVENT = new Table("event", Removal.ONCE, false);
   public static final Table EVENT_STREAM = Table.queue("event-stream");
+  public static final Table COUNT_JOURNAL = Table.queue("count-journal");
   public static final Table SEARCH_INDEX = new Table("search-index", Removal.ONCE, false);
   public static final Table SHARD_STATE = new Table("shard-state", Removal.ANY, false);
   public static final Table NOTIFICATION = new Table("notification", Removal.ANY, false);
@@ -113,6 +117,7 @@ public final class ShardKeys {
           ENDED_EXPIRY,
           EVENT,
           EVENT_STREAM,
+          COUNT_JOURNAL,
           SEARCH_INDEX,
           SHARD_STATE,
           NOTIFICATION,

@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { paths, post, put, remove } from "../../api.js";
 import { useCall } from "../../live.js";
+import { ObjectLink } from "../../restrictions.js";
 import { ActionsHeader, Choice, CopyButton, Dialog, DialogButton, Empty, Field, Result, Table, Text, Time, clean, html } from "../../ui.js";
 
 const ROLES = {
@@ -50,7 +51,7 @@ const AccountTable = ({ accounts, onChange }) => html`
       ${accounts.map(
         (account) => html`
           <tr key=${account.name}>
-            <th><${Text} value=${account.name} /></th>
+            <th><${ObjectLink} kind="account" value=${account.name} /></th>
             <td>${roles(account.roles)}</td>
             <td><${Text} value=${[...(account.anyDomain ? ["any domain"] : []), ...(account.domains), ...(account.zones), ...(account.networks)].join(", ") || "none"} /></td>
             <td><${Keys} account=${account} onChange=${onChange} /></td>
@@ -63,6 +64,7 @@ const AccountTable = ({ accounts, onChange }) => html`
                 label=${`Remove account ${clean(account.name)}`}
                 title="Remove account"
                 submit="Remove account"
+                destructive
                 tone="small"
                 action=${() => remove(paths.account(account.name))}
                 onDone=${onChange}

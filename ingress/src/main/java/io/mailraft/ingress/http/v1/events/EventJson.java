@@ -157,6 +157,7 @@ public final class EventJson {
       text(json, "node", node(what.getNode()));
       text(json, "source", what.getSource());
       text(json, "host", what.getHost());
+      text(json, "receiver", what.getReceiver());
       text(json, "reply", what.getReply());
       text(json, "category", ReplyCategories.name(what.getCategory()));
       if (what.hasAttempt()) {

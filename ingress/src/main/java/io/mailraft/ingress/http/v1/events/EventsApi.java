@@ -10,7 +10,7 @@ import io.mailraft.queue.control.ClusterState;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/** HTTP calls below {@code /v1} for message status, search and events. */
+/** HTTP calls below {@code /v1} for message status, search, events and statistics. */
 public final class EventsApi implements AutoCloseable {
   /** Limit of open event streams. */
   static final int STREAMS_MAX = 100;
@@ -21,6 +21,7 @@ public final class EventsApi implements AutoCloseable {
   private final BlockingCalls streams;
   private final MessageEndpoints messages;
   private final EventStreamEndpoint stream;
+  private final StatisticsEndpoint statistics;
 
   /**
    * @param shared resources that the API calls of the listener share
@@ -34,6 +35,7 @@ public final class EventsApi implements AutoCloseable {
             shared.context().stallTimeout(),
             shared.context().requestTimeout(),
             shared.context().heap());
+    this.statistics = new StatisticsEndpoint(shared.access());
     EventJson events = new EventJson(cluster);
     this.messages = new MessageEndpoints(shared.access(), events);
     this.stream = new EventStreamEndpoint(shared.access(), events, STREAM_MAX);
@@ -51,6 +53,12 @@ public final class EventsApi implements AutoCloseable {
         .route()
         .get("/v1/messages/{id}/events")
         .build(service(messages::events))
+        .route()
+        .get("/v1/statistics")
+        .build(service(statistics::json))
+        .route()
+        .get("/v1/statistics.csv")
+        .build(service(statistics::csv))
         .route()
         .get("/v1/estimate")
         .build(service(messages::estimate))

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.v1.events;
 
+import io.mailraft.config.value.MessageIdField;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.CursorCipher;
 import io.mailraft.ingress.http.v1.QueryParameters;
@@ -8,9 +9,6 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.row.SubjectWords;
-import java.time.DateTimeException;
-import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +18,17 @@ import java.util.stream.Collectors;
 /** Query parameters of a search for messages. */
 final class SearchParameters {
   private static final String[] NAMES = {
-    "recipient", "sender", "subject", "tag", "zone", "state", "after", "before", "cursor", "limit"
+    "recipient",
+    "sender",
+    "subject",
+    "messageId",
+    "tag",
+    "zone",
+    "state",
+    "after",
+    "before",
+    "cursor",
+    "limit"
   };
 
   private static final String NULL_SENDER = "<>";
@@ -57,8 +65,9 @@ final class SearchParameters {
         subjectWords(),
         parameters.filter("zone"),
         state(),
-        time("after", 0),
-        time("before", MessageQuery.MILLIS_END));
+        parameters.time("after", 0),
+        parameters.time("before", MessageQuery.MILLIS_END),
+        parameters.filter("messageId").map(MessageIdField::bare));
   }
 
   private Optional<String> recipient() throws InputException {
@@ -114,19 +123,5 @@ final class SearchParameters {
 
   static String name(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
-  }
-
-  private long time(String name, long missing) throws InputException {
-    String text = parameters.filter(name).orElse("");
-    if (text.isEmpty()) {
-      return missing;
-    }
-    try {
-      Instant time = OffsetDateTime.parse(text).toInstant();
-      return Math.clamp(time.toEpochMilli(), 0, MessageQuery.MILLIS_END);
-    } catch (DateTimeException | ArithmeticException e) {
-      throw QueryParameters.invalid(
-          name, "must be a time such as " + name + "=2026-01-31T10:00:00Z", e);
-    }
   }
 }

@@ -1,4 +1,4 @@
-package io.mailraft.api.suppression;
+package io.mailraft.api.csv;
 
 /**
  * Apostrophes that keep spreadsheets from running a cell as a formula. Addresses and reasons can
@@ -7,14 +7,14 @@ package io.mailraft.api.suppression;
  * <p>Spreadsheets of some countries also begin a cell after each semicolon. A text that has
  * apostrophes before a formula already gets one more, so that each text is read back unchanged.
  */
-final class FormulaEscapes {
+public final class FormulaEscapes {
   /** First characters of a formula, also in full width. */
   private static final String FORMULA_STARTS = "=+-@\uFF1D\uFF0B\uFF0D\uFF20";
 
   private FormulaEscapes() {}
 
   /** Returns a cell with an apostrophe before each formula. */
-  static String add(String text) {
+  public static String add(String text) {
     StringBuilder cell = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); i++) {
       cell.append(beginsFormula(text, i) ? "'" : "").append(text.charAt(i));
@@ -23,7 +23,7 @@ final class FormulaEscapes {
   }
 
   /** Returns the text for which {@link #add} has returned a cell. */
-  static String remove(String cell) {
+  public static String remove(String cell) {
     StringBuilder text = new StringBuilder(cell.length());
     for (int i = 0; i < cell.length(); i++) {
       if (cell.charAt(i) != '\'' || !beginsFormula(cell, i)) {

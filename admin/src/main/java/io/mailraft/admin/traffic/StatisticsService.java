@@ -1,0 +1,161 @@
+package io.mailraft.admin.traffic;
+
+import static io.mailraft.admin.call.ErrorStatus.respond;
+
+import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.call.NodeQuestions;
+import io.mailraft.api.LogLines;
+import io.mailraft.api.admin.AddSampleStatisticsRequest;
+import io.mailraft.api.admin.AddSampleStatisticsResponse;
+import io.mailraft.api.admin.ExportStatisticsResponse;
+import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.GetStatisticsResponse;
+import io.mailraft.api.admin.SearchLogRequest;
+import io.mailraft.api.admin.SearchLogResponse;
+import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.api.csv.StatisticsCsv;
+import io.mailraft.api.link.LogAnswer;
+import io.mailraft.api.link.LogQuestion;
+import io.mailraft.api.link.NodeQuestion;
+import io.mailraft.config.value.MessageIdField;
+import io.mailraft.mail.spool.Turn;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.query.ReadMeter;
+import io.mailraft.queue.raft.member.Member;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
+
+/** gRPC service for the statistics and the delivery log. */
+public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
+  /** Queries at a time. Each can have tens of megabytes in the heap (I13). */
+  private static final int QUERIES_MAX = 2;
+
+  private static final int LINES_DEFAULT = 100;
+  private static final int LINES_MAX = 1_000;
+  private static final int TEXT_CHARS_MAX = 1_000;
+
+  /** A node waits for its turn, and then reads at least one file. */
+  private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(8);
+
+  private final Queue queue;
+  private final NodeQuestions nodes;
+  private final Semaphore queries = new Semaphore(QUERIES_MAX, true);
+
+  public StatisticsService(Queue queue) {
+    this.queue = queue;
+    this.nodes = new NodeQuestions(queue);
+  }
+
+  @Override
+  public void getStatistics(
+      GetStatisticsRequest request, StreamObserver<GetStatisticsResponse> observer) {
+    respond(observer, () -> read(request));
+  }
+
+  @Override
+  public void exportStatistics(
+      GetStatisticsRequest request, StreamObserver<ExportStatisticsResponse> observer) {
+    respond(
+        observer,
+        () ->
+            ExportStatisticsResponse.newBuilder()
+                .setCsv(StatisticsCsv.of(request, read(request)))
+                .build());
+  }
+
+  private GetStatisticsResponse read(GetStatisticsRequest request) throws InterruptedException {
+    Turn turn = new Turn();
+    queries.acquire();
+    try {
+      return queue.statistics(
+          request,
+          OwnerFilter.ALL,
+          new ReadMeter() {
+            @Override
+            public boolean count(long bytes) {
+              turn.count(bytes);
+              return turn.isOver();
+            }
+
+            @Override
+            public void await() {
+              turn.spend(0);
+            }
+          });
+    } finally {
+      queries.release();
+    }
+  }
+
+  @Override
+  public void addSampleStatistics(
+      AddSampleStatisticsRequest request, StreamObserver<AddSampleStatisticsResponse> observer) {
+    respond(
+        observer,
+        () -> {
+          queue.addSampleStatistics(request.getSamplesList());
+          return AddSampleStatisticsResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void searchLog(SearchLogRequest request, StreamObserver<SearchLogResponse> observer) {
+    respond(observer, () -> search(request));
+  }
+
+  private SearchLogResponse search(SearchLogRequest request) {
+    String text = request.getText().strip();
+    int limit = request.getLimit() == 0 ? LINES_DEFAULT : request.getLimit();
+    if (MessageIdField.bare(text).isEmpty() || text.length() > TEXT_CHARS_MAX) {
+      throw new IllegalArgumentException("text: must be an address, a Message-ID or a message id");
+    }
+    if (limit < 1 || limit > LINES_MAX) {
+      throw new IllegalArgumentException("limit: must be 1 to " + LINES_MAX);
+    }
+    LogQuestion question =
+        LogQuestion.newBuilder()
+            .setText(text)
+            .setFromMillis(request.getFromMillis())
+            .setToMillis(request.getToMillis())
+            .setLimit(limit)
+            .build();
+    Map<String, NodeQuestion> questions = new TreeMap<>();
+    for (Member member : queue.members().present()) {
+      if (request.getCursorCount() == 0 || request.containsCursor(member.name())) {
+        questions.put(
+            member.name(),
+            NodeQuestion.newBuilder()
+                .setLog(
+                    question.toBuilder().setBefore(request.getCursorOrDefault(member.name(), "")))
+                .build());
+      }
+    }
+    NodeQuestions.Answers answers = nodes.ask(questions, SEARCH_TIMEOUT);
+    SearchLogResponse.Builder response =
+        SearchLogResponse.newBuilder()
+            .addAllMissingNodes(answers.missing())
+            .setEnabled(
+                queue.settings().filter(document -> document.deliveryLog().enabled()).isPresent());
+    List<String> lines = new ArrayList<>();
+    answers
+        .byNode()
+        .forEach(
+            (node, answer) -> {
+              LogAnswer found = answer.getLog();
+              lines.addAll(found.getLinesList());
+              if (found.getDamaged()) {
+                response.addMissingNodes(node);
+              }
+              response.setTruncated(response.getTruncated() || found.getTruncated());
+              if (!found.getNext().isEmpty()) {
+                response.putNext(node, found.getNext());
+              }
+            });
+    return response.addAllLines(LogLines.sorted(lines)).build();
+  }
+}

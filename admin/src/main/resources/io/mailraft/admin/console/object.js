@@ -1,0 +1,65 @@
+// Common parts of the pages of one receiver, source, account or node.
+import { paths } from "./api.js";
+import { useCall } from "./live.js";
+import { link } from "./router.js";
+import { Empty, Result, State, Table, Text, Time, html, openDeliveries, plural, useRole } from "./ui.js";
+
+const CHANGES = 10;
+
+/** Entries that are read to find them. The search also finds the author and the node of an entry. */
+const ENTRIES = 200;
+
+/** @param back text and path of the page with all objects of this kind */
+export const ObjectHeader = ({ kind, name, state, back: [text, ...target], children }) => html`
+  <p class="back"><a href=${link(...target)}>${text}</a></p>
+  <h1><span class="muted">${kind}</span> <${Text} value=${name} /> ${state && html`<${State} value=${state} />`}</h1>
+  <p class="actions">${children}</p>
+`;
+
+/** Link to the open deliveries of one filter of the queue, with their number. */
+export function WaitingLink({ filter, field, value }) {
+  const counted = useCall(paths.queue({ by: "zone", ["selection." + field]: value }), true).data;
+  return html`
+    <a href=${link(["deliveries"], { [filter]: value })}>
+      ${counted?.agesMillis > 0 ? `${plural(openDeliveries(counted.total), "delivery", "deliveries")} waiting` : "Waiting deliveries"}
+    </a>
+  `;
+}
+
+/** Last changes by operators that name an object. The audit log needs the role to make such changes. */
+export function Changes({ name }) {
+  const allowed = useRole("OPERATE");
+  const call = useCall(allowed ? paths.audit({ text: name, limit: ENTRIES }) : undefined, true);
+  const entries = call.data?.entries.filter((entry) => entry.target.split(/[ ,]+/).includes(name)) ?? [];
+  return (
+    allowed &&
+    html`
+      <section aria-labelledby="changes">
+        <h2 id="changes">Changes by operators</h2>
+        <${Result} call=${call}>
+          ${({ more }) =>
+            entries.length === 0 && !more
+              ? html`<${Empty}>None.<//>`
+              : html`
+                  <${Table} label="Changes by operators">
+                    <thead><tr><th>Time</th><th>Who</th><th>What</th><th>Reason</th></tr></thead>
+                    <tbody>
+                      ${entries.slice(0, CHANGES).map(
+                        (entry) => html`
+                          <tr key=${entry.id}>
+                            <th><${Time} at=${entry.timeMillis} /></th>
+                            <td><${Text} value=${entry.account} /></td>
+                            <td>${entry.action} <${Text} value=${entry.target} /> ${entry.error && html`<${State} value="failed" />`}</td>
+                            <td><${Text} value=${entry.reason} /></td>
+                          </tr>
+                        `,
+                      )}
+                    </tbody>
+                  <//>
+                  ${(more || entries.length > CHANGES) && html`<p><a href=${link(["settings", "audit"], { text: name })}>Earlier changes</a></p>`}
+                `}
+        <//>
+      </section>
+    `
+  );
+}

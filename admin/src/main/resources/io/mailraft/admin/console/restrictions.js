@@ -1,0 +1,109 @@
+// Suspensions and automatic actions, each with the button that ends it.
+import { useContext } from "preact/hooks";
+import { paths, post } from "./api.js";
+import { link } from "./router.js";
+import { SuspensionButton } from "./suspension.js";
+import { Cluster, Empty, ReasonButton, Text, Time, html, useRole } from "./ui.js";
+
+const withoutPort = (site) => site.replace(/^\[(.*)\]:\d+$|^([^:]*):\d+$/, "$1$2");
+const includes = (site, host) => site === host || (site.startsWith("*.") && ("." + host).endsWith(site.slice(1)));
+
+/** Returns whether two names of sites or receivers can mean the same host. */
+export const overlaps = (one, other) => includes(withoutPort(one), withoutPort(other)) || includes(withoutPort(other), withoutPort(one));
+
+/** Returns whether a suspension is that of a site or receiver itself. */
+export const suspends = (suspension, site) => suspension.kind === "site" && suspension.name === withoutPort(site);
+
+const PAGES = { site: "receivers", source: "sources", account: "accounts", zone: "zones" };
+
+/** Link to the page of a receiver, source, account or zone. */
+export const ObjectLink = ({ kind, value }) =>
+  PAGES[kind] ? html`<a href=${link([PAGES[kind], value])}><${Text} value=${value} /></a>` : html`<${Text} value=${value} />`;
+
+const EFFECTS = {
+  slow_down: (action) => `Slowed down to ${action.rate}`,
+  pause_source: () => "Blocked: the source is paused for this receiver",
+  change_zone: (action) => `Mail continues in the zone ${action.nextZone}`,
+  lower_priority: () => "Priority lowered",
+  suspend: () => "Mail is held back",
+  alert: () => "Alert",
+};
+
+/** Button that ends the automatic actions of a receiver or account. */
+export function EndActionButton({ site, source, account, text, onDone }) {
+  const explanation = account
+    ? "All automatic actions for this account end. If it is suspended, it is resumed. Queued mail keeps its zone and priority. The rules count only mail from now on."
+    : `${source ? `Mail to this receiver leaves from ${source} again. ` : ""}All automatic actions for this receiver end. If it is suspended, it is resumed. Its deferred mail is tried again within ten minutes. New refusals start an action again.`;
+  return (
+    useRole("OPERATE") &&
+    html`
+      <${ReasonButton}
+        text=${text}
+        title=${html`${text}: <${Text} value=${account || site} />`}
+        explanation=${explanation}
+        action=${(reason) => post(paths.resume(), { target: account ? { account } : { site }, reason })}
+        onDone=${onDone}
+      />
+    `
+  );
+}
+
+const objectsOf = (action) => ["site", "source", "account", "zone"].filter((kind) => action[kind]);
+const nameOf = (kind) => (kind === "site" ? "receiver" : kind);
+
+const Period = ({ sinceMillis, untilMillis, category }) => html`
+  <small>
+    Started <${Time} at=${sinceMillis} />, ends${" "}
+    ${untilMillis > 0 ? html`<${Time} at=${untilMillis} />` : category === "unserved" ? "when a node serves the zone" : "when it is resumed"}
+  </small>
+`;
+
+/**
+ * @param suspension selects the suspensions to show
+ * @param action selects the automatic actions to show
+ */
+export function Restrictions({ suspension = () => true, action = () => true }) {
+  const cluster = useContext(Cluster);
+  const suspensions = cluster.suspensions.filter(suspension);
+  const actions = cluster.actions.filter(action);
+  return html`
+    <section aria-labelledby="restrictions">
+      <h2 id="restrictions">Suspensions and automatic actions</h2>
+      ${suspensions.length + actions.length === 0
+        ? html`<${Empty}>None.<//>`
+        : html`
+            <ul class="restrictions">
+              ${actions.map(
+                (item) => html`
+                  <li key=${[item.site, item.source, item.zone, item.account, item.action, item.category, item.sender].join()}>
+                    <div>
+                      <h3>${(EFFECTS[item.action] ?? (() => "Automatic action"))(item)}</h3>
+                      <p>
+                        ${objectsOf(item).map((kind) => html`<span class="item">${nameOf(kind)} <${ObjectLink} kind=${kind} value=${item[kind]} /></span> `)}
+                        ${item.sender && html`only mail from <${Text} value=${item.sender} />`}
+                      </p>
+                      <p><${Text} class=${item.account ? "" : "reply"} value=${item.reply} /></p>
+                      <${Period} ...${item} />
+                    </div>
+                    ${(item.site || item.account) &&
+                    html`<${EndActionButton} ...${item} text=${{ pause_source: "End block", alert: "End alert" }[item.action] ?? "End action"} onDone=${cluster.reload} />`}
+                  </li>
+                `,
+              )}
+              ${suspensions.map(
+                (item) => html`
+                  <li key=${item.kind + item.name}>
+                    <div>
+                      <h3>Suspended ${nameOf(item.kind)} <${ObjectLink} kind=${item.kind} value=${item.name} /></h3>
+                      <p><${Text} value=${item.reason} /> <span class="muted">by <${Text} value=${item.author} /></span></p>
+                      <${Period} ...${item} />
+                    </div>
+                    <${SuspensionButton} kind=${item.kind} name=${item.name} suspended onDone=${cluster.reload} />
+                  </li>
+                `,
+              )}
+            </ul>
+          `}
+    </section>
+  `;
+}

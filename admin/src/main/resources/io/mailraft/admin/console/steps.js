@@ -1,0 +1,52 @@
+// First steps of a cluster that has not delivered any mail.
+import { useState } from "preact/hooks";
+import { paths, post } from "./api.js";
+import { useCall } from "./live.js";
+import { link, open } from "./router.js";
+import { DialogButton, Field, State, html, useRole } from "./ui.js";
+
+export function FirstSteps() {
+  const isAdmin = useRole("ADMIN");
+  const domain = useCall(paths.keys()).data?.keys[0]?.domain;
+  const accounts = useCall(isAdmin ? paths.accounts() : undefined).data?.accounts ?? [];
+  const check = useCall(domain && paths.domainCheck(domain)).data;
+  const steps = [
+    [domain, "Add a sender domain", "It gets a DKIM key, with which the cluster signs its mail.", html`<a href=${link(["domains"])}>Domains</a>`],
+    [
+      accounts.some((account) => account.keys.length > 0),
+      "Create an API key",
+      "Applications send with it, by SMTP or HTTP.",
+      isAdmin && html`<a href=${link(["settings", "accounts"])}>Accounts</a>`,
+    ],
+    [
+      check && !check.failed,
+      "Publish and check the DNS records",
+      "Large receivers require SPF, DKIM, DMARC and reverse DNS.",
+      domain && html`<a href=${link(["domains", domain])}>Check ${domain}</a>`,
+    ],
+    [false, "Send the first message", "Its timeline shows what the receiver answers.", html`<${TestMessageButton} domain=${domain} />`],
+  ];
+  return html`
+    <section aria-labelledby="steps">
+      <h2 id="steps">First steps</h2>
+      <ol class="steps">
+        ${steps.map(([done, title, text, action]) => html`<li><h3>${title} ${done && html`<${State} value="done" />`}</h3><p class="muted">${text}</p>${action}</li>`)}
+      </ol>
+    </section>
+  `;
+}
+
+function TestMessageButton({ domain }) {
+  const [from, setFrom] = useState();
+  const [to, setTo] = useState("");
+  const sender = from ?? (domain ? "postmaster@" + domain : "");
+  return (
+    useRole("ADMIN") &&
+    html`
+      <${DialogButton} text="Send a test message" submit="Send" action=${() => post(paths.testMessages(), { from: sender, to })} onDone=${({ id }) => open(link(["messages", id]))}>
+        <${Field} label="From" value=${sender} onInput=${setFrom} required />
+        <${Field} label="To" value=${to} onInput=${setTo} required autofocus />
+      <//>
+    `
+  );
+}

@@ -1,0 +1,75 @@
+package io.mailraft.ingress.http.v1.events;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.linecorp.armeria.common.MediaType;
+import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.GetStatisticsResponse;
+import io.mailraft.api.csv.StatisticsCsv;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.LongReads;
+import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.ingress.http.v1.QueryParameters;
+import io.mailraft.ingress.json.JsonMessages;
+import io.mailraft.mail.InputException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.OptionalLong;
+
+/** GET /v1/statistics and /v1/statistics.csv: counts of the mail that the client may read. */
+final class StatisticsEndpoint {
+  private static final MediaType CSV = MediaType.parse("text/csv; charset=utf-8");
+
+  /** Heap of a response for each byte of its protobuf form. */
+  private static final int HEAP_FACTOR = 20;
+
+  private final QueueAccess access;
+
+  StatisticsEndpoint(QueueAccess access) {
+    this.access = access;
+  }
+
+  void json(HttpCall exchange) throws IOException {
+    GetStatisticsResponse response = read(exchange, request(exchange));
+    exchange.jsonStream(json -> JsonMessages.write(json, response));
+  }
+
+  void csv(HttpCall exchange) throws IOException {
+    GetStatisticsRequest request = request(exchange);
+    byte[] csv = StatisticsCsv.of(request, read(exchange, request)).getBytes(UTF_8);
+    OutputStream out = exchange.stream(CSV, OptionalLong.of(csv.length));
+    out.write(csv);
+    out.close();
+  }
+
+  private static GetStatisticsRequest request(HttpCall exchange) throws InputException {
+    QueryParameters parameters =
+        QueryParameters.of(exchange, "by", "receiver", "after", "before", "step", "limit");
+    return GetStatisticsRequest.newBuilder()
+        .setBy(parameters.filter("by").orElse(""))
+        .setReceiver(parameters.filter("receiver").orElse(""))
+        .setFromMillis(time(parameters, "after"))
+        .setToMillis(time(parameters, "before"))
+        .setStep(parameters.filter("step").orElse(""))
+        .setLimit(parameters.limit())
+        .build();
+  }
+
+  private GetStatisticsResponse read(HttpCall exchange, GetStatisticsRequest request)
+      throws IOException {
+    GetStatisticsResponse response;
+    try (LongReads.Read read = access.beginRead(exchange)) {
+      response = access.statistics(exchange, request, read);
+    } catch (IllegalArgumentException e) {
+      throw QueryParameters.invalid("invalid query:", String.valueOf(e.getMessage()), e);
+    }
+    exchange.hold((long) response.getSerializedSize() * HEAP_FACTOR);
+    return response;
+  }
+
+  /** In a request, 0 stands for the default, and not for the year 1970. */
+  private static long time(QueryParameters parameters, String name) throws InputException {
+    long millis = parameters.time(name, -1);
+    return millis < 0 ? 0 : Math.max(1, millis);
+  }
+}

@@ -1,0 +1,144 @@
+package io.mailraft.ops.cluster;
+
+import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.testkit.SessionPoint;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SmtpSink;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The Internet of the demo, on loopback: a name server, and a proxy that leads connections to all
+ * MX hosts into one sink. Nodes would refuse MX hosts on loopback, so these have example addresses.
+ */
+final class DemoReceivers implements AutoCloseable {
+  /** Start of the local part of recipients that do not exist. */
+  static final String UNKNOWN = "moved";
+
+  /** Start of the local part of recipients whose mail waits. */
+  static final String FULL = "full";
+
+  /** Signature, version and family of a header of the PROXY protocol 2. Its length follows. */
+  private static final int PROXY_HEAD_BYTES = 14;
+
+  private static final int BACKLOG = 100;
+  private static final int SPAM_REFUSALS = 3;
+
+  private final FakeDnsServer dns = FakeDnsServer.start();
+  private final ServerSocket proxy =
+      new ServerSocket(0, BACKLOG, InetAddress.ofLiteral("127.0.0.1"));
+  private final Map<Long, String> clientNames = new ConcurrentHashMap<>();
+  private final AtomicInteger refusals = new AtomicInteger();
+  private final SmtpSink sink =
+      SmtpSink.start(SmtpSink.Options.of(_ -> {}).withScript(this::answer));
+
+  DemoReceivers() throws IOException {
+    for (int i = 0; i < SampleFigures.DOMAINS.size(); i++) {
+      String domain = SampleFigures.DOMAINS.get(i).getKey();
+      dns.mx(domain, 10, "mx." + domain).address("mx." + domain, "192.0.2." + (100 + i));
+    }
+    SampleFigures.POOLS.values().stream()
+        .flatMap(List::stream)
+        .forEach(source -> dns.address(name(source), source).ptr(source, name(source)));
+    Thread.ofVirtual().name("demo-proxy").start(this::accept);
+  }
+
+  /** Returns the EHLO name of a source. */
+  static String name(String source) {
+    return "out" + source.substring(source.lastIndexOf('.') + 1) + ".example.com";
+  }
+
+  /** Returns the name server, to which records of senders can be added. */
+  FakeDnsServer dns() {
+    return dns;
+  }
+
+  int proxyPort() {
+    return proxy.getLocalPort();
+  }
+
+  int sinkPort() {
+    return sink.port();
+  }
+
+  /**
+   * One receiver refuses some mail of one source as spam, and then reports a blocklist. It does so
+   * once, as if the address were removed afterwards. So the block can be ended.
+   */
+  private SinkAction answer(SessionPoint point) {
+    if (point.stage() == SessionStage.EHLO && refusals.get() <= SPAM_REFUSALS) {
+      clientNames.put(point.connection(), point.argument());
+    }
+    if (point.stage() != SessionStage.RCPT) {
+      return SinkAction.PROCEED;
+    }
+    String recipient = point.argument();
+    String host = "mx." + recipient.substring(recipient.indexOf('@') + 1);
+    if (host.equals(SampleFigures.BLOCKING_RECEIVER)
+        && name(SampleFigures.BLOCKED_SOURCE).equals(clientNames.get(point.connection()))) {
+      int earlier = refusals.getAndIncrement();
+      if (earlier < SPAM_REFUSALS) {
+        return SinkAction.reply("550 5.7.1 Message rejected as spam");
+      } else if (earlier == SPAM_REFUSALS) {
+        return SinkAction.reply(
+            "554 5.7.1 Client host ["
+                + SampleFigures.BLOCKED_SOURCE
+                + "] blocked using dnsbl.example.net");
+      }
+    }
+    if (recipient.startsWith(UNKNOWN)) {
+      return SinkAction.reply("550 5.1.1 No such user here");
+    }
+    return recipient.startsWith(FULL)
+        ? SinkAction.reply("452 4.2.2 Mailbox full")
+        : SinkAction.PROCEED;
+  }
+
+  private void accept() {
+    try {
+      while (true) {
+        Socket client = proxy.accept();
+        Thread.ofVirtual().start(() -> relay(client));
+      }
+    } catch (IOException _) {
+      // The demo has ended.
+    }
+  }
+
+  private void relay(Socket client) {
+    try (client;
+        Socket host = new Socket(proxy.getInetAddress(), sink.port())) {
+      DataInputStream in = new DataInputStream(client.getInputStream());
+      in.skipNBytes(PROXY_HEAD_BYTES);
+      in.skipNBytes(in.readUnsignedShort());
+      Thread.ofVirtual().start(() -> copy(host, client));
+      copy(client, host);
+    } catch (IOException _) {
+      // The node has closed the connection.
+    }
+  }
+
+  private static void copy(Socket from, Socket to) {
+    try (to) {
+      from.getInputStream().transferTo(to.getOutputStream());
+    } catch (IOException _) {
+      // One side has closed the connection.
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (dns;
+        sink) {
+      proxy.close();
+    }
+  }
+}

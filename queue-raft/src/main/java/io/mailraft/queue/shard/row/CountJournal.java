@@ -1,0 +1,198 @@
+package io.mailraft.queue.shard.row;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.TrimCounts;
+import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.api.stored.EventKind;
+import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.api.stored.StoredEventOrBuilder;
+import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.api.stored.StoredTallies;
+import io.mailraft.api.stored.Tally;
+import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.shard.row.Counts.Counter;
+import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.queue.store.Batch;
+import io.mailraft.queue.store.ReadView;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+
+/**
+ * Table with the counts of each log entry, until the statistics contain them. Its rows do not
+ * depend on timelines, which can be deleted at any time. The apply thread owns this object.
+ */
+public final class CountJournal {
+  /** Maximum number of rows that one record deletes. */
+  public static final int TRIMMED_MAX = 5_000;
+
+  /** Number of tallies at which an entry continues in another row. */
+  private static final int TALLIES_MAX = 200;
+
+  /** Start of {@code Attempt.signature} if there is none. */
+  private static final String UNSIGNED = "unsigned:";
+
+  /** In the order of the events, which is the same on every replica. */
+  private final Map<Key, Counts> tallies = new LinkedHashMap<>();
+
+  private AppliedPosition at = AppliedPosition.START;
+  private int part;
+
+  private record Key(
+      String account,
+      String domain,
+      List<String> tags,
+      String zone,
+      String source,
+      String receiver) {}
+
+  /** Starts a log entry. */
+  public void begin(AppliedPosition entry) {
+    at = entry;
+    part = 0;
+    tallies.clear();
+  }
+
+  /** Counts a delivery of a new message. */
+  public void accepted(Envelope envelope, String zone, Batch batch) {
+    counts(envelope, zone, "", "", batch).add(Counter.ACCEPTED, 1);
+  }
+
+  /**
+   * Counts the result of an attempt, the end of a delivery, or a report. Ignores other events.
+   *
+   * @param delivery row after the event
+   */
+  public void add(
+      StoredMessage message, StoredDelivery delivery, StoredEventOrBuilder event, Batch batch) {
+    Optional<Counter> counter = counter(event.getKind());
+    if (counter.isEmpty()) {
+      return;
+    }
+    // A report concerns the last attempt.
+    boolean isReport = event.getNumber() == 0 && delivery.getState() == DeliveryState.END_DELIVERED;
+    Counts counts =
+        counts(
+            message.getEnvelope(),
+            event.getZone(),
+            isReport ? delivery.getSource() : event.getSource(),
+            delivery.getReceiver(),
+            batch);
+    counts.add(counter.get(), 1);
+    if (counter.get() == Counter.BOUNCED || counter.get() == Counter.DEFERRED) {
+      counts.addRefusals(counter.get() == Counter.BOUNCED, event.getCategoryValue(), 1);
+    } else if (counter.get() == Counter.DELIVERED) {
+      String signature = event.getAttempt().getSignature();
+      long sendAtMillis =
+          delivery.getSendAtMillis() > 0
+              ? delivery.getSendAtMillis()
+              : message.getEnvelope().getSendAtMillis();
+      counts
+          .add(Counter.BYTES, message.getBodyBytes())
+          .add(Counter.WITH_TLS, event.getAttempt().getTlsVersion().isEmpty() ? 0 : 1)
+          .add(
+              Counter.WITH_SIGNATURE, signature.isEmpty() || signature.startsWith(UNSIGNED) ? 0 : 1)
+          .addTime(
+              Counts.timeRange(at.stampMillis() - Math.max(message.getStampMillis(), sendAtMillis)),
+              1);
+    }
+  }
+
+  /** Counts an unsubscription whose message is no longer known. Ignores other events. */
+  public void add(AddClusterEvent event, Batch batch) {
+    if (event.getKind() == ClusterEventKind.LATE_UNSUBSCRIBE) {
+      counts(Envelope.newBuilder().setUser(event.getAccountId()).build(), "", "", "", batch)
+          .add(Counter.UNSUBSCRIBED, 1);
+    }
+  }
+
+  private static Optional<Counter> counter(EventKind kind) {
+    return switch (kind) {
+      case EVENT_DELIVERED -> Optional.of(Counter.DELIVERED);
+      case EVENT_DEFERRED -> Optional.of(Counter.DEFERRED);
+      case EVENT_BOUNCED, EVENT_BOUNCE_REPORTED -> Optional.of(Counter.BOUNCED);
+      case EVENT_EXPIRED -> Optional.of(Counter.EXPIRED);
+      case EVENT_CANCELLED -> Optional.of(Counter.CANCELLED);
+      case EVENT_COMPLAINED -> Optional.of(Counter.COMPLAINED);
+      case EVENT_UNSUBSCRIBED -> Optional.of(Counter.UNSUBSCRIBED);
+      default -> Optional.empty();
+    };
+  }
+
+  private Counts counts(
+      Envelope envelope, String zone, String source, String receiver, Batch batch) {
+    if (tallies.size() >= TALLIES_MAX) {
+      write(batch);
+    }
+    // A notification is not mail of the account that it informs.
+    String account = envelope.hasNotification() ? "" : MessageOwner.of(envelope).orElse("");
+    return tallies.computeIfAbsent(
+        new Key(
+            account, envelope.getSenderDomain(), envelope.getTagsList(), zone, source, receiver),
+        _ -> new Counts());
+  }
+
+  /** Writes the counts since the last call. Must be called at the end of an entry. */
+  public void write(Batch batch) {
+    if (tallies.isEmpty()) {
+      return;
+    }
+    StoredTallies.Builder row = StoredTallies.newBuilder().setStampMillis(at.stampMillis());
+    tallies.forEach(
+        (key, counts) ->
+            row.addTallies(
+                Tally.newBuilder()
+                    .setAccount(key.account())
+                    .setDomain(key.domain())
+                    .addAllTags(key.tags())
+                    .setZone(key.zone())
+                    .setSource(key.source())
+                    .setReceiver(key.receiver())
+                    .setCounts(counts.toByteString())));
+    tallies.clear();
+    byte[] key =
+        ByteBuffer.allocate(Long.BYTES + Integer.BYTES).putLong(at.index()).putInt(part++).array();
+    batch.put(ShardKeys.COUNT_JOURNAL, key, row.build().toByteArray());
+  }
+
+  /** Deletes up to {@link #TRIMMED_MAX} rows, and returns the number of those that it has found. */
+  public static int trim(TrimCounts record, Batch batch) {
+    int[] found = {0};
+    batch.scan(
+        ShardKeys.COUNT_JOURNAL,
+        ShardKeys.millis(record.getFromIndex()),
+        ShardKeys.millis(record.getBeforeIndex()),
+        (key, value) -> {
+          batch.delete(ShardKeys.COUNT_JOURNAL, key);
+          return ++found[0] < TRIMMED_MAX;
+        });
+    return found[0];
+  }
+
+  /**
+   * Visits the rows in the order of the log, until the visitor returns false.
+   *
+   * @param visitor gets the log index and the row; an entry can have several rows
+   */
+  public static void read(ReadView view, long fromIndex, BiPredicate<Long, StoredTallies> visitor) {
+    view.scan(
+        ShardKeys.COUNT_JOURNAL,
+        ShardKeys.millis(fromIndex),
+        ShardKeys.end(),
+        (key, value) -> {
+          try {
+            return visitor.test(ShardKeys.firstMillis(key), StoredTallies.parseFrom(value));
+          } catch (InvalidProtocolBufferException e) {
+            throw new ApplyException(
+                "cannot parse the counts of log entry " + ShardKeys.firstMillis(key), e);
+          }
+        });
+  }
+}

@@ -1,0 +1,332 @@
+package io.mailraft.queue.statistics;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.api.admin.SampleStatistics;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.api.log.Record;
+import io.mailraft.api.log.TrimCounts;
+import io.mailraft.api.stored.StoredCountPositions;
+import io.mailraft.api.stored.StoredCounts;
+import io.mailraft.api.stored.StoredTallies;
+import io.mailraft.api.stored.Tally;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.selection.ShardProposer;
+import io.mailraft.queue.shard.row.CountJournal;
+import io.mailraft.queue.shard.row.Counts;
+import io.mailraft.queue.shard.row.Counts.Counter;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+
+/**
+ * Task of the control leader that moves counts from the journals of the shards to the statistics.
+ *
+ * <p>Each write also replaces the positions in the journals, on the condition that they have not
+ * changed since they were read. So each event counts exactly once, even if two nodes believe that
+ * they lead. Rows of the journals are deleted only after that write.
+ */
+public final class StatisticsCollector {
+  /** Interval of {@link #collectIfLeading}. */
+  public static final Duration INTERVAL = Duration.ofSeconds(2);
+
+  /** A restored cluster has other logs. */
+  private static final Namespace<StoredCountPositions> POSITIONS =
+      Namespace.of(
+          "statistics-positions", StoredCountPositions.parser(), EntryBackup.BACKUP_OMITTED);
+
+  private static final String KEY = "shards";
+
+  /**
+   * Each interval pays for so many written bytes, because the control group also renews the leases.
+   */
+  private static final int BYTES_PER_INTERVAL = 64 << 10;
+
+  /** Runs between two searches for days to sum up or to delete. */
+  private static final int RUNS_PER_TIDY = 300;
+
+  /** Rows of a shard after which a run writes what it has read. */
+  private static final int ROWS_MAX = 500_000;
+
+  private final KeyValueStore entries;
+  private final CountStore store;
+  private final List<RaftGroupHandle> shards;
+  private final ShardProposer proposer;
+  private final InstantSource clock;
+
+  /** By shard: log index before which this node knows that the journal has no rows. */
+  private final Map<Integer, Long> trimmed = new HashMap<>();
+
+  private long unpaidBytes;
+  private int runsUntilTidy;
+
+  /**
+   * @param shards groups of the shards on this node; can grow
+   */
+  public StatisticsCollector(
+      KeyValueStore entries,
+      List<RaftGroupHandle> shards,
+      ShardProposer proposer,
+      InstantSource clock) {
+    this.entries = entries;
+    this.store = new CountStore(entries);
+    this.shards = shards;
+    this.proposer = proposer;
+    this.clock = clock;
+  }
+
+  /** Counts of one hour, in all views. */
+  private static final class Hour {
+    private final Map<View, CountTable> tables = new LinkedHashMap<>();
+
+    Hour() {
+      View.ALL.forEach(view -> tables.put(view, new CountTable(view)));
+    }
+
+    void add(Tally tally) {
+      Counts counts = Counts.of(tally.getCounts());
+      long accepted = counts.get(Counter.ACCEPTED);
+      ByteString afterAcceptance =
+          accepted == 0
+              ? tally.getCounts()
+              : counts.add(Counter.ACCEPTED, -accepted).toByteString();
+      tables.forEach(
+          (view, table) -> {
+            ByteString added = view.countsAcceptance() ? tally.getCounts() : afterAcceptance;
+            if (!added.isEmpty()) {
+              view.names(tally).forEach(name -> table.add(name, added));
+            }
+          });
+    }
+  }
+
+  /**
+   * Adds the oldest hour of the journals to the statistics, and sums up or deletes old entries. Has
+   * no effect unless this node leads the control group.
+   */
+  public synchronized void collectIfLeading() throws QueueException {
+    unpaidBytes = Math.max(0, unpaidBytes - BYTES_PER_INTERVAL);
+    if (!entries.leading() || unpaidBytes > 0) {
+      return;
+    }
+    if (--runsUntilTidy < 0 && !tidy()) {
+      runsUntilTidy = RUNS_PER_TIDY;
+    }
+    collect();
+    trim();
+  }
+
+  private Optional<Row<StoredCountPositions>> positions() {
+    return entries.get(POSITIONS, KEY);
+  }
+
+  private List<Long> nextIndexes(Optional<Row<StoredCountPositions>> positions) {
+    List<Long> next =
+        new ArrayList<>(positions.map(row -> row.value().getNextIndexesList()).orElse(List.of()));
+    while (next.size() < shards.size()) {
+      next.add(0L);
+    }
+    return next;
+  }
+
+  private void collect() throws QueueException {
+    Optional<Row<StoredCountPositions>> positions = positions();
+    List<Long> next = nextIndexes(positions);
+    SortedMap<Long, List<Integer>> shardsByHour = new TreeMap<>();
+    for (int number = 0; number < Math.min(next.size(), shards.size()); number++) {
+      int shard = number;
+      read(
+          shard,
+          next.get(shard),
+          (_, row) -> {
+            shardsByHour.computeIfAbsent(hourOf(row), _ -> new ArrayList<>()).add(shard);
+            return false;
+          });
+    }
+    if (shardsByHour.isEmpty()) {
+      return;
+    }
+    long hour = shardsByHour.firstKey();
+    Hour counts = new Hour();
+    for (int shard : shardsByHour.firstEntry().getValue()) {
+      int[] rows = {0};
+      // An interrupted read could end within an entry, so its exception ends this run.
+      CountJournal.read(
+          shards.get(shard).view(),
+          next.get(shard),
+          (index, row) -> {
+            if (hourOf(row) != hour || (++rows[0] > ROWS_MAX && index >= next.get(shard))) {
+              return false;
+            }
+            row.getTalliesList().forEach(counts::add);
+            next.set(shard, index + 1);
+            return true;
+          });
+    }
+    var _ = write(positions, next, changes(hour, counts));
+  }
+
+  /**
+   * Reads a journal, unless no replica of its shard answers. Its rows are then counted later (I14).
+   */
+  private void read(int shard, long fromIndex, BiPredicate<Long, StoredTallies> visitor) {
+    if (shards.get(shard).isReadable()) {
+      CountJournal.read(shards.get(shard).view(), fromIndex, visitor);
+    }
+  }
+
+  private static long hourOf(StoredTallies row) {
+    return row.getStampMillis() / CountStore.HOUR_MILLIS;
+  }
+
+  private long today() {
+    return clock.millis() / CountStore.DAY_MILLIS;
+  }
+
+  /** Returns the changes that add counts to an hour. */
+  private List<EntryChange> changes(long hour, Hour counts) {
+    long day = hour / CountStore.DAY_HOURS;
+    if (day < today() - CountStore.HOURS_KEPT_DAYS) {
+      return dayChanges(day, counts);
+    }
+    List<EntryChange> changes = new ArrayList<>();
+    counts.tables.forEach(
+        (view, table) -> {
+          if (!table.isEmpty()) {
+            Optional<Row<StoredCounts>> before = store.hour(view, hour);
+            before.ifPresent(row -> table.add(row.value()));
+            changes.add(put(CountStore.hourKey(view, hour), table, before));
+          }
+          // The sum of the day is outdated.
+          store.day(view, day).ifPresent(row -> changes.add(row.deletion()));
+        });
+    return changes;
+  }
+
+  /** Returns the changes that store the sum of a day and some further counts. */
+  private List<EntryChange> dayChanges(long day, Hour counts) {
+    List<EntryChange> changes = new ArrayList<>();
+    counts.tables.forEach(
+        (view, table) -> {
+          store.wholeDay(view, day).forEach(row -> table.add(row.value()));
+          changes.add(put(CountStore.dayKey(view, day), table, store.day(view, day)));
+        });
+    return changes;
+  }
+
+  private static EntryChange put(String key, CountTable table, Optional<Row<StoredCounts>> before) {
+    return CountStore.NAMESPACE.put(key, table.stored(), before.map(Row::revision).orElse(0L));
+  }
+
+  /**
+   * Writes changes, unless another node has written since the positions were read.
+   *
+   * @param positions entry that was read before the entries that are changed
+   */
+  private boolean write(
+      Optional<Row<StoredCountPositions>> positions, List<Long> next, List<EntryChange> changes)
+      throws QueueException {
+    List<EntryChange> all = new ArrayList<>(changes);
+    all.add(
+        POSITIONS.put(
+            KEY,
+            StoredCountPositions.newBuilder().addAllNextIndexes(next).build(),
+            positions.map(Row::revision).orElse(0L)));
+    unpaidBytes += all.stream().mapToLong(EntryChange::getSerializedSize).sum();
+    return entries.write(all);
+  }
+
+  /** Deletes the counted rows of the shards that have a leader. */
+  private void trim() throws QueueException {
+    List<Long> next = nextIndexes(positions());
+    for (int shard = 0; shard < Math.min(next.size(), shards.size()); shard++) {
+      long from = trimmed.getOrDefault(shard, 0L);
+      if (from < next.get(shard) && shards.get(shard).leader().isPresent()) {
+        Record trim =
+            Record.newBuilder()
+                .setTrimCounts(
+                    TrimCounts.newBuilder().setFromIndex(from).setBeforeIndex(next.get(shard)))
+                .build();
+        boolean more;
+        do {
+          more =
+              proposer.decide(shard, trim) instanceof ApplyResult.Accepted(long _, long rows)
+                  && rows == CountJournal.TRIMMED_MAX;
+        } while (more);
+        trimmed.put(shard, next.get(shard));
+      }
+    }
+  }
+
+  /**
+   * Sums up one day that has ended, or deletes its old entries. Returns false if nothing is due.
+   */
+  private boolean tidy() throws QueueException {
+    Optional<Row<StoredCountPositions>> positions = positions();
+    long today = today();
+    for (Map.Entry<Long, Boolean> found : store.days().headMap(today).entrySet()) {
+      long day = found.getKey();
+      List<EntryChange> changes = new ArrayList<>();
+      if (store.day(View.TOTAL, day).isEmpty()) {
+        changes.addAll(dayChanges(day, new Hour()));
+      } else if (found.getValue() && day < today - CountStore.HOURS_KEPT_DAYS) {
+        View.ALL.forEach(
+            view -> store.hours(view, day).forEach(row -> changes.add(row.deletion())));
+      } else if (day < today - CountStore.DAYS_KEPT) {
+        View.ALL.forEach(
+            view -> store.day(view, day).ifPresent(row -> changes.add(row.deletion())));
+      }
+      if (!changes.isEmpty()) {
+        var _ = write(positions, nextIndexes(positions), changes);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Adds invented counts, and marks the statistics as samples. Any node can call this method.
+   *
+   * @throws IllegalArgumentException if the cluster has counted real mail, or a sample is invalid
+   * @throws QueueException if no majority commits the counts in time
+   */
+  public synchronized void addSamples(List<SampleStatistics> samples) throws QueueException {
+    SortedMap<Long, List<SampleStatistics>> byHour = new TreeMap<>();
+    for (SampleStatistics sample : samples) {
+      if (sample.getTimeMillis() < 0 || sample.getTimeMillis() > clock.millis()) {
+        throw new IllegalArgumentException("time_millis: must be in the past");
+      }
+      byHour
+          .computeIfAbsent(sample.getTimeMillis() / CountStore.HOUR_MILLIS, _ -> new ArrayList<>())
+          .add(sample);
+    }
+    if (nextIndexes(positions()).stream().anyMatch(index -> index > 0)
+        || (!store.isSample() && !store.days().isEmpty())) {
+      throw new IllegalArgumentException(
+          "this cluster has counted real mail; samples need a new one");
+    }
+    entries.put(CountStore.NAMESPACE, CountStore.SAMPLE, StoredCounts.getDefaultInstance());
+    for (Map.Entry<Long, List<SampleStatistics>> hour : byHour.entrySet()) {
+      entries.commit(
+          () -> {
+            Hour counts = new Hour();
+            hour.getValue().forEach(sample -> counts.add(CountMessages.tally(sample)));
+            return changes(hour.getKey(), counts);
+          });
+    }
+    runsUntilTidy = 0;
+  }
+}

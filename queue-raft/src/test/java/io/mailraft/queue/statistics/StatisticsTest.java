@@ -1,0 +1,238 @@
+package io.mailraft.queue.statistics;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.api.actions.StoredSenderAction;
+import io.mailraft.api.admin.DeliveryStatistics;
+import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.GetStatisticsResponse;
+import io.mailraft.api.admin.SampleStatistics;
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Recipient;
+import io.mailraft.queue.LoneQueue;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.query.ReadMeter;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.submit.Upload;
+import io.mailraft.testkit.cluster.Await;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Storage, queries and rules of the statistics, on one node. */
+class StatisticsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration DAY = Duration.ofDays(1);
+
+  @TempDir private Path directory;
+  private Queue queue;
+  private final Instant now = Instant.now();
+
+  @BeforeEach
+  void start() throws Exception {
+    queue = LoneQueue.start(directory, 2);
+  }
+
+  @AfterEach
+  void stop() {
+    queue.close();
+  }
+
+  private SampleStatistics sample(Duration age, String account, String receiver, long delivered) {
+    return SampleStatistics.newBuilder()
+        .setTimeMillis(now.minus(age).toEpochMilli())
+        .setAccount(account)
+        .setReceiver(receiver)
+        .setSum(DeliveryStatistics.newBuilder().setAccepted(delivered).setDelivered(delivered))
+        .build();
+  }
+
+  private GetStatisticsResponse read(GetStatisticsRequest.Builder request) {
+    return queue.statistics(request.build(), OwnerFilter.ALL, ReadMeter.NONE);
+  }
+
+  private static GetStatisticsRequest.Builder by(String property) {
+    return GetStatisticsRequest.newBuilder().setFromMillis(1).setBy(property);
+  }
+
+  private static List<String> delivered(GetStatisticsResponse response) {
+    return response.getRowsList().stream()
+        .map(row -> (row.getOther() ? "other" : row.getName()) + " " + row.getSum().getDelivered())
+        .toList();
+  }
+
+  private void submit(String... tags) throws Exception {
+    try (Upload upload = queue.begin()) {
+      upload.write(ByteBuffer.wrap("Subject: a\r\n\r\nb\r\n".getBytes(UTF_8)));
+      upload.commit(
+          Envelope.newBuilder()
+              .setSender("a@example.com")
+              .setUser("shop:1")
+              .addAllTags(List.of(tags))
+              .build(),
+          List.of(
+              Recipient.newBuilder()
+                  .setSeq(1)
+                  .setAddress("b@example.net")
+                  .setDomain("example.net")
+                  .setZone("default")
+                  .build()));
+    }
+  }
+
+  @Test
+  void i16_two_collectors_at_the_same_time_count_each_event_once() throws Exception {
+    int messages = 300;
+    AtomicBoolean submitting = new AtomicBoolean(true);
+    try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
+      List<Future<?>> collectors = new ArrayList<>();
+      for (int i = 0; i < 2; i++) {
+        StatisticsCollector collector = LoneQueue.newStatisticsCollector(queue);
+        collectors.add(
+            threads.submit(
+                () -> {
+                  while (submitting.get()) {
+                    collector.collectIfLeading();
+                  }
+                  return null;
+                }));
+      }
+      try {
+        for (int i = 0; i < messages; i++) {
+          submit("Spring", "spring", "sale");
+        }
+      } finally {
+        submitting.set(false);
+      }
+      for (Future<?> collector : collectors) {
+        collector.get();
+      }
+    }
+    Await.until(
+        TIMEOUT,
+        "all are counted",
+        () -> read(by("")).getTotal().getSum().getAccepted() >= messages);
+    GetStatisticsResponse tags = read(by("tag"));
+    assertThat(tags.getTotal().getSum().getAccepted()).isEqualTo(messages);
+    assertThat(tags.getRowsList())
+        .extracting(row -> row.getName() + " " + row.getSum().getAccepted())
+        .containsExactly("sale 300", "spring 300");
+    assertThatThrownBy(() -> queue.addSampleStatistics(List.of(sample(DAY, "", "", 1))))
+        .hasMessageContaining("has counted real mail");
+  }
+
+  @Test
+  void an_account_reads_only_the_counts_of_its_id() throws Exception {
+    queue.addSampleStatistics(
+        List.of(
+            sample(DAY, "shop:old", "mx.a", 1),
+            sample(DAY, "shop:new", "mx.a", 20),
+            sample(DAY, "news:1", "mx.b", 300)));
+    assertThat(delivered(read(by("account")))).containsExactly("news 300", "shop 21");
+    assertThat(delivered(read(by("account").setLimit(1)))).containsExactly("news 300", "other 21");
+    assertThat(delivered(read(by("account").setReceiver("MX.A")))).containsExactly("shop 21");
+    GetStatisticsResponse own =
+        queue.statistics(by("receiver").build(), OwnerFilter.of("shop:new"), ReadMeter.NONE);
+    assertThat(delivered(own)).containsExactly("mx.a 20");
+    assertThat(own.getTotal().getSum().getDelivered()).isEqualTo(20);
+    assertThat(
+            queue
+                .statistics(
+                    by("").setAccount("news").build(), OwnerFilter.of("shop:new"), ReadMeter.NONE)
+                .getTotal()
+                .getSum()
+                .getDelivered())
+        .isZero();
+    assertThatThrownBy(() -> read(by("tag").setAccount("shop")))
+        .hasMessageContaining("do not combine account and tag");
+  }
+
+  @Test
+  void i13_rare_values_are_summed_and_totals_stay_exact() throws Exception {
+    int receivers = 20_000;
+    queue.addSampleStatistics(
+        Stream.concat(
+                Stream.of(sample(DAY, "shop:1", "mx.large.example", 500)),
+                IntStream.range(0, receivers)
+                    .mapToObj(n -> sample(DAY, "shop:1", "mx." + n + ".example", 1)))
+            .toList());
+    for (GetStatisticsRequest.Builder request :
+        List.of(by("receiver"), by("receiver").setAccount("shop"))) {
+      GetStatisticsResponse response = read(request.setLimit(5_000));
+      assertThat(response.getRowCount()).isLessThan(receivers / 4);
+      assertThat(delivered(response).getFirst()).isEqualTo("mx.large.example 500");
+      assertThat(
+              response.getRowsList().stream().mapToLong(row -> row.getSum().getDelivered()).sum())
+          .isEqualTo(receivers + 500);
+    }
+    assertThat(View.ALL.stream().mapToInt(View::bytesMax).sum())
+        .isLessThan(KeyValueStore.WRITE_MAX);
+  }
+
+  @Test
+  void hours_become_days_and_old_days_are_deleted() throws Exception {
+    queue.addSampleStatistics(
+        List.of(
+            sample(DAY.multipliedBy(2), "", "mx.a", 1),
+            sample(DAY.multipliedBy(380), "", "mx.a", 20)));
+    CountStore store = new CountStore(queue.entries());
+    long day = now.minus(DAY.multipliedBy(2)).toEpochMilli() / CountStore.DAY_MILLIS;
+    Await.until(TIMEOUT, "the day is summed", () -> store.day(View.TOTAL, day).isPresent());
+    queue.addSampleStatistics(List.of(sample(DAY.multipliedBy(2), "", "mx.a", 300)));
+    assertThat(delivered(read(by("receiver")))).as("with late counts").containsExactly("mx.a 321");
+    assertThatThrownBy(() -> read(by("").setStep("hour")))
+        .hasMessageContaining("hours are kept for 35 days");
+
+    StatisticsCollector later =
+        new StatisticsCollector(
+            queue.entries(),
+            List.of(),
+            (_, _) -> {
+              throw new AssertionError();
+            },
+            InstantSource.fixed(now.plus(DAY.multipliedBy(40))));
+    for (int run = 0; run < 5; run++) {
+      later.collectIfLeading();
+    }
+    assertThat(store.days()).containsExactly(Map.entry(day, false));
+    assertThat(delivered(read(by("receiver")))).containsExactly("mx.a 301");
+  }
+
+  @Test
+  void a_sudden_volume_alerts_but_not_the_first_mail_or_a_usual_day() throws Exception {
+    queue.addSampleStatistics(
+        List.of(
+            sample(DAY.multipliedBy(10), "stolen:1", "", 200),
+            sample(DAY.multipliedBy(10), "usual:1", "", 5_000),
+            sample(Duration.ZERO, "stolen:1", "", 6_000),
+            sample(Duration.ZERO, "usual:1", "", 6_000),
+            sample(Duration.ZERO, "new:1", "", 6_000)));
+    Await.until(
+        TIMEOUT,
+        "an alert",
+        () -> queue.senderActions().active().stream().anyMatch(StoredSenderAction::getApplied));
+    assertThat(queue.senderActions().active())
+        .singleElement()
+        .extracting(action -> action.getAccount() + ": " + action.getReason())
+        .isEqualTo(
+            "stolen:1: 6,000 deliveries were accepted within 1d; the busiest of the 30 days before had 200");
+  }
+}

@@ -1,0 +1,343 @@
+package io.mailraft.security.auth;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.proc.BadJOSEException;
+import com.nimbusds.oauth2.sdk.AuthorizationCode;
+import com.nimbusds.oauth2.sdk.AuthorizationCodeGrant;
+import com.nimbusds.oauth2.sdk.ParseException;
+import com.nimbusds.oauth2.sdk.ResponseType;
+import com.nimbusds.oauth2.sdk.Scope;
+import com.nimbusds.oauth2.sdk.TokenRequest;
+import com.nimbusds.oauth2.sdk.TokenResponse;
+import com.nimbusds.oauth2.sdk.auth.ClientSecretBasic;
+import com.nimbusds.oauth2.sdk.auth.Secret;
+import com.nimbusds.oauth2.sdk.http.HTTPRequest;
+import com.nimbusds.oauth2.sdk.http.HTTPResponse;
+import com.nimbusds.oauth2.sdk.id.ClientID;
+import com.nimbusds.oauth2.sdk.id.State;
+import com.nimbusds.oauth2.sdk.pkce.CodeChallengeMethod;
+import com.nimbusds.oauth2.sdk.pkce.CodeVerifier;
+import com.nimbusds.openid.connect.sdk.AuthenticationRequest;
+import com.nimbusds.openid.connect.sdk.Nonce;
+import com.nimbusds.openid.connect.sdk.OIDCTokenResponse;
+import com.nimbusds.openid.connect.sdk.OIDCTokenResponseParser;
+import com.nimbusds.openid.connect.sdk.UserInfoRequest;
+import com.nimbusds.openid.connect.sdk.UserInfoResponse;
+import com.nimbusds.openid.connect.sdk.claims.ClaimsSet;
+import com.nimbusds.openid.connect.sdk.claims.IDTokenClaimsSet;
+import com.nimbusds.openid.connect.sdk.claims.UserInfo;
+import com.nimbusds.openid.connect.sdk.op.OIDCProviderMetadata;
+import com.nimbusds.openid.connect.sdk.token.OIDCTokens;
+import com.nimbusds.openid.connect.sdk.validators.IDTokenValidator;
+import io.mailraft.config.document.ConsoleSettings;
+import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
+import io.mailraft.config.value.TextForm;
+import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.security.secrets.SecretStore;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Client of a provider for OpenID Connect Core 1.0: the authorization code flow with PKCE (RFC
+ * 7636). The browser keeps the state of a sign-in, so any node can finish it. Thread-safe; calls
+ * wait for the provider.
+ */
+public final class OpenIdClient {
+  /** Path to which the provider returns the browser. */
+  public static final String CALLBACK = "/console/oidc/callback";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final long RESPONSE_BYTES_MAX = 256 << 10;
+  private static final Duration METADATA_KEPT = Duration.ofMinutes(5);
+
+  /** Anybody can begin a sign-in, so the requests to the provider are limited (I13). */
+  private static final int REQUESTS_MAX = 8;
+
+  /** Each part of a sign-in is 32 random bytes in base64url. */
+  private static final TextForm RANDOM = TextForm.of("A-Za-z0-9_-", 43, 43);
+
+  private static final TextForm ERROR_CODE = TextForm.of("a-z_", 1, 40);
+  private static final int NAME_CHARS_MAX = 128;
+
+  private final SecretStore secrets;
+  private final Semaphore requests = new Semaphore(REQUESTS_MAX);
+  private final Cache<URI, OIDCProviderMetadata> metadata =
+      Caffeine.newBuilder().maximumSize(1).expireAfterWrite(METADATA_KEPT).build();
+
+  public OpenIdClient(SecretStore secrets) {
+    this.secrets = secrets;
+  }
+
+  /**
+   * Sign-in that has begun.
+   *
+   * @param location page of the provider
+   * @param secret text that only the browser of this user may know
+   */
+  public record Begun(URI location, String secret) {
+    @Override
+    public String toString() {
+      return "a sign-in";
+    }
+  }
+
+  /**
+   * User whom the provider has authenticated.
+   *
+   * @param subject identifier at the provider, which the user cannot change
+   */
+  public record User(String subject, String name, List<String> groups) {}
+
+  /**
+   * Begins a sign-in.
+   *
+   * @throws IOException if the provider does not answer as it must
+   */
+  public Begun begin(OpenIdConnect settings) throws IOException {
+    State state = new State();
+    Nonce nonce = new Nonce();
+    CodeVerifier verifier = new CodeVerifier();
+    Scope scope = new Scope("openid");
+    settings.scopes().forEach(scope::add);
+    URI location =
+        new AuthenticationRequest.Builder(
+                ResponseType.CODE, scope, new ClientID(settings.clientId()), callback(settings))
+            .endpointURI(secure(provider(settings).getAuthorizationEndpointURI()))
+            .state(state)
+            .nonce(nonce)
+            .codeChallenge(verifier, CodeChallengeMethod.S256)
+            .build()
+            .toURI();
+    return new Begun(
+        location, String.join(".", state.getValue(), nonce.getValue(), verifier.getValue()));
+  }
+
+  private static URI callback(OpenIdConnect settings) {
+    return URI.create(settings.url() + CALLBACK);
+  }
+
+  /**
+   * Finishes a sign-in.
+   *
+   * @param secret {@link Begun#secret} from the browser
+   * @param state parameter of the callback, like {@code code}
+   * @return empty if this browser has not begun this sign-in
+   * @throws IOException if the provider refuses the code, or its answer is invalid
+   */
+  public Optional<User> finish(OpenIdConnect settings, String secret, String state, String code)
+      throws IOException {
+    List<String> parts = Splitter.on('.').limit(4).splitToList(secret);
+    if (parts.size() != 3
+        || !parts.stream().allMatch(RANDOM::matches)
+        || !MessageDigest.isEqual(parts.get(0).getBytes(UTF_8), state.getBytes(UTF_8))
+        || code.isBlank()) {
+      return Optional.empty();
+    }
+    OIDCProviderMetadata provider = provider(settings);
+    try {
+      OIDCTokens tokens = tokens(settings, provider, code, new CodeVerifier(parts.get(2)));
+      // A token must have a signature with a public key of the provider.
+      if (!(tokens.getIDToken().getHeader().getAlgorithm() instanceof JWSAlgorithm algorithm)
+          || !JWSAlgorithm.Family.SIGNATURE.contains(algorithm)) {
+        throw new IOException("the ID token is not signed with a public key");
+      }
+      IDTokenClaimsSet claims =
+          new IDTokenValidator(
+                  provider.getIssuer(),
+                  new ClientID(settings.clientId()),
+                  algorithm,
+                  JWKSet.parse(get(provider.getJWKSetURI())))
+              .validate(tokens.getIDToken(), new Nonce(parts.get(1)));
+      return Optional.of(user(settings, provider, tokens, claims));
+    } catch (ParseException | java.text.ParseException | BadJOSEException | JOSEException e) {
+      throw new IOException("invalid answer of the provider: " + e.getMessage(), e);
+    }
+  }
+
+  private OIDCTokens tokens(
+      OpenIdConnect settings, OIDCProviderMetadata provider, String code, CodeVerifier verifier)
+      throws IOException, ParseException {
+    byte[] secret =
+        secrets
+            .get(settings.secret())
+            .orElseThrow(() -> new IOException("the secret " + settings.secret() + " is missing"));
+    TokenRequest request =
+        new TokenRequest.Builder(
+                secure(provider.getTokenEndpointURI()),
+                new ClientSecretBasic(
+                    new ClientID(settings.clientId()), new Secret(new String(secret, UTF_8))),
+                new AuthorizationCodeGrant(
+                    new AuthorizationCode(code), callback(settings), verifier))
+            .build();
+    TokenResponse response = OIDCTokenResponseParser.parse(send(request.toHTTPRequest()));
+    if (response instanceof OIDCTokenResponse success
+        && success.getOIDCTokens().getIDToken() != null) {
+      return success.getOIDCTokens();
+    }
+    String error =
+        response.indicatesSuccess()
+            ? ""
+            : String.valueOf(response.toErrorResponse().getErrorObject().getCode());
+    throw new IOException(
+        "the provider has sent no ID token" + (ERROR_CODE.matches(error) ? ": " + error : ""));
+  }
+
+  /** Many providers send the claims of scopes only from their UserInfo endpoint (Core 5.4). */
+  private User user(
+      OpenIdConnect settings,
+      OIDCProviderMetadata provider,
+      OIDCTokens tokens,
+      IDTokenClaimsSet idToken)
+      throws IOException, ParseException {
+    ClaimsSet claims = new ClaimsSet();
+    boolean isComplete =
+        idToken.getClaim(settings.nameClaim()) != null
+            && idToken.getClaim(settings.groupsClaim()) != null;
+    if (!isComplete && provider.getUserInfoEndpointURI() != null) {
+      UserInfoResponse response =
+          UserInfoResponse.parse(
+              send(
+                  new UserInfoRequest(
+                          secure(provider.getUserInfoEndpointURI()), tokens.getAccessToken())
+                      .toHTTPRequest()));
+      UserInfo info =
+          response.indicatesSuccess() ? response.toSuccessResponse().getUserInfo() : null;
+      if (info == null || !info.getSubject().equals(idToken.getSubject())) {
+        throw new IOException("the UserInfo endpoint has sent no claims of this user");
+      }
+      claims.putAll(info);
+    }
+    claims.putAll(idToken);
+    String subject = idToken.getSubject().getValue();
+    boolean isUnverified =
+        settings.nameClaim().equals("email")
+            && Objects.equals(claims.getClaim("email_verified"), false);
+    String name =
+        claims.getClaim(settings.nameClaim()) instanceof String text
+                && !text.isBlank()
+                && !isUnverified
+            ? text
+            : subject;
+    Object groups = claims.getClaim(settings.groupsClaim());
+    return new User(
+        subject,
+        StoredTexts.shortened(
+            CharMatcher.javaIsoControl().or(CharMatcher.is(':')).replaceFrom(name, '_'),
+            NAME_CHARS_MAX),
+        (groups instanceof List<?> list ? list.stream() : Stream.ofNullable(groups))
+            .map(String::valueOf)
+            .toList());
+  }
+
+  /** Returns the discovery document (OpenID Connect Discovery 1.0, section 4). */
+  private OIDCProviderMetadata provider(OpenIdConnect settings) throws IOException {
+    OIDCProviderMetadata known = metadata.getIfPresent(settings.issuer());
+    if (known != null) {
+      return known;
+    }
+    String issuer = settings.issuer().toString();
+    try {
+      OIDCProviderMetadata found =
+          OIDCProviderMetadata.parse(
+              get(
+                  URI.create(
+                      CharMatcher.is('/').trimTrailingFrom(issuer)
+                          + "/.well-known/openid-configuration")));
+      if (!found.getIssuer().getValue().equals(issuer)) {
+        throw new IOException(
+            "the provider names itself "
+                + found.getIssuer()
+                + "; set console.oidc.issuer to exactly this text");
+      }
+      metadata.put(settings.issuer(), found);
+      return found;
+    } catch (ParseException e) {
+      throw new IOException("invalid discovery document of " + issuer + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static URI secure(@Nullable URI url) throws IOException {
+    if (url == null || !ConsoleSettings.isSecure(url)) {
+      throw new IOException("an endpoint of the provider is missing or does not use HTTPS: " + url);
+    }
+    return url;
+  }
+
+  private String get(@Nullable URI url) throws IOException {
+    HTTPResponse response = send(new HTTPRequest(HTTPRequest.Method.GET, secure(url)));
+    if (!response.indicatesSuccess()) {
+      throw new IOException(url + " has answered with status " + response.getStatusCode());
+    }
+    return response.getBody();
+  }
+
+  /**
+   * Not the client of the library, which limits neither the size nor the total time of a response.
+   */
+  private HTTPResponse send(HTTPRequest request) throws IOException {
+    HttpRequest.Builder built =
+        HttpRequest.newBuilder(request.getURI())
+            .method(
+                request.getMethod().name(),
+                request.getBody() == null
+                    ? BodyPublishers.noBody()
+                    : BodyPublishers.ofString(request.getBody()));
+    request
+        .getHeaderMap()
+        .forEach((name, values) -> values.forEach(value -> built.header(name, value)));
+    if (!requests.tryAcquire()) {
+      throw new IOException("too many sign-ins are in progress");
+    }
+    try {
+      return exchange(built.build());
+    } finally {
+      requests.release();
+    }
+  }
+
+  private static HTTPResponse exchange(HttpRequest request) throws IOException {
+    HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    try {
+      HttpResponse<String> answer =
+          client
+              .sendAsync(
+                  request, BodyHandlers.limiting(BodyHandlers.ofString(), RESPONSE_BYTES_MAX))
+              .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+              .join();
+      HTTPResponse response = new HTTPResponse(answer.statusCode());
+      answer
+          .headers()
+          .map()
+          .forEach((name, values) -> response.setHeader(name, values.toArray(String[]::new)));
+      response.setBody(answer.body());
+      return response;
+    } catch (CompletionException e) {
+      throw new IOException("no answer from " + request.uri().getHost() + ": " + e.getCause(), e);
+    } finally {
+      client.shutdownNow();
+    }
+  }
+}

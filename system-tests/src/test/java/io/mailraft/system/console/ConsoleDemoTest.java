@@ -1,0 +1,108 @@
+package io.mailraft.system.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Download;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import io.mailraft.ops.cluster.ConsoleDemo;
+import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.faults.CleanupStack;
+import java.nio.file.Files;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The questions of a postmaster, answered in the console of the demo with at most three clicks
+ * each.
+ */
+@Tag("long")
+class ConsoleDemoTest {
+  private final CleanupStack cleanupStack = new CleanupStack();
+
+  @AfterEach
+  void stop() throws Exception {
+    cleanupStack.close();
+  }
+
+  private static Locator link(Page page, String name) {
+    return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true))
+        .first();
+  }
+
+  private static void confirm(Page page, String reason) {
+    page.getByLabel("Reason").fill(reason);
+    page.keyboard().press("Enter");
+    assertThat(page.locator("dialog")).hasCount(0);
+  }
+
+  @Test
+  void a_postmaster_finds_the_causes_and_ends_the_incident() throws Exception {
+    ConsoleDemo demo = new ConsoleDemo(false);
+    cleanupStack.push(demo::close);
+    demo.start(_ -> {});
+    NodeProcess node = demo.cluster().node("n1");
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the incident has begun",
+        () -> {
+          demo.sendMail();
+          String status = CommandResult.of(node, "status").text();
+          return status.contains("source 192.0.2.21 paused")
+              && status.contains("account newsletter: alert");
+        });
+    ConsoleBrowser console = ConsoleBrowser.open(node);
+    cleanupStack.push(console::close);
+    console.signIn(demo.loginLink());
+    Page page = console.page();
+    assertThat(page.locator(".sample")).containsText("Sample data");
+
+    link(page, "Deliverability").click();
+    assertThat(page.locator(".finding")).containsText("mx.bigmail.example got worse");
+    page.locator(".finding a").click();
+    assertThat(page.locator(".finding")).containsText("192.0.2.21 got worse");
+    link(page, "spam content").click();
+    assertThat(page.locator("main")).containsText("550 5.7.1 Message rejected as spam");
+    page.goBack();
+    assertThat(page.locator("h1")).containsText("source blocked");
+    Download export = page.waitForDownload(() -> console.button("Export CSV").click());
+    assertThat(Files.readAllLines(export.path()))
+        .hasSize(5)
+        .anyMatch(line -> line.startsWith("192.0.2.21,"));
+    console.button("End block").click();
+    confirm(page, "delisted");
+    assertThat(page.locator("h1")).not().containsText("blocked");
+
+    link(page, "Deliverability").click();
+    link(page, "Accounts").click();
+    assertThat(page.locator(".finding")).containsText("newsletter causes");
+    console.button("Bounces").click();
+    assertThat(page.locator("tbody th").first()).hasText("newsletter");
+    console.button("Bounces").click();
+    assertThat(page.locator("tbody th").first()).not().hasText("newsletter");
+    page.locator(".finding a").click();
+    console.button("Suspend account").click();
+    confirm(page, "outdated list");
+    assertThat(page.locator("h1")).containsText("suspended");
+
+    page.getByLabel("Find a message").last().fill(ConsoleDemo.RECIPIENT);
+    page.keyboard().press("Enter");
+    assertThat(page.getByLabel("Messages", new Page.GetByLabelOptions().setExact(true)))
+        .containsText("delivered");
+    console.button("Search earlier mail in the delivery log").click();
+    assertThat(page.getByRole(AriaRole.GROUP, new Page.GetByRoleOptions().setName("Delivery log")))
+        .containsText("delivered");
+
+    demo.cluster().node("n3").kill();
+    console.show("");
+    assertThat(page.locator(".problems li").first()).containsText("Node n3 is down");
+    assertThat(page.locator("h1")).containsText("n3 is down");
+    console.assertNoProblems();
+  }
+}
