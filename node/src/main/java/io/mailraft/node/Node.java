@@ -178,7 +178,7 @@ public final class Node implements AutoCloseable {
 
     Authenticator accounts = policy.access().authenticator();
     queue.useWeights(account -> accounts.policy(account).weight());
-    queue.senderActions().ignore(accounts::isReplaced);
+    queue.senderActions().ignoreReplacedAccounts(accounts::isReplaced);
     SignedReturnPaths returnPaths =
         new SignedReturnPaths(queue::settings, security.secrets(), clock, accounts::policy);
     DeliveryProbes probes = new DeliveryProbes(policy.automaticSuppression());

@@ -91,7 +91,7 @@ public record MimePart(HeaderFields header, ContentType type, byte[] message, in
     return parts;
   }
 
-  /** Returns the beginning of the decoded body, as far as it is valid. */
+  /** Decodes at most this number of bytes of the body. The text ends at a damaged encoding. */
   public String text(int bytesMax) {
     byte[] bytes = Arrays.copyOfRange(message, body, Math.min(end, body + bytesMax));
     ByteArrayOutputStream decoded = new ByteArrayOutputStream();

@@ -117,7 +117,7 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
     if (!receiver.isEmpty() && sum.getDelivered() + sum.getDeferred() + sum.getBounced() == 0) {
       err()
           .println(
-              "This receiver has no such mail. \"mailraft stats --by receiver\" lists the names.");
+              "No mail to this receiver matches. \"mailraft stats --by receiver\" lists the names.");
     }
     output(
         response,

@@ -133,7 +133,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
         rpc(
                 StatisticsGrpc.getGetStatisticsMethod(),
                 GetStatisticsRequest.newBuilder()
-                    // The statistics belong to hours of the day.
+                    // The API needs a time of day.
                     .setFromMillis(Instant.now().minus(Duration.ofDays(1)).toEpochMilli())
                     .build())
             .getTotal()

@@ -117,7 +117,7 @@ public final class SenderActions implements KeyValueTable.Listener {
    * Sets the test for ids of removed accounts whose name another account has. Actions find mail by
    * the name, so they would hit the new account.
    */
-  public void ignore(Predicate<String> replaced) {
+  public void ignoreReplacedAccounts(Predicate<String> replaced) {
     isReplaced = replaced;
   }
 

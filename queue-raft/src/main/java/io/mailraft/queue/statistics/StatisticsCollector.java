@@ -43,7 +43,7 @@ public final class StatisticsCollector {
   /** Interval of {@link #collectIfLeading}. */
   public static final Duration INTERVAL = Duration.ofSeconds(2);
 
-  /** A restored cluster has other logs. */
+  /** Not in backups, because the log indexes of a restored cluster differ. */
   private static final Namespace<StoredCountPositions> POSITIONS =
       Namespace.of(
           "statistics-positions", StoredCountPositions.parser(), EntryBackup.BACKUP_OMITTED);
@@ -51,7 +51,8 @@ public final class StatisticsCollector {
   private static final String KEY = "shards";
 
   /**
-   * Each interval pays for so many written bytes, because the control group also renews the leases.
+   * Limit of the average write rate, because the control group also renews the leases. After a
+   * larger write, the task skips runs.
    */
   private static final int BYTES_PER_INTERVAL = 64 << 10;
 
@@ -70,7 +71,9 @@ public final class StatisticsCollector {
   /** By shard: log index before which this node knows that the journal has no rows. */
   private final Map<Integer, Long> trimmed = new HashMap<>();
 
-  private long unpaidBytes;
+  /** Bytes written, minus {@link #BYTES_PER_INTERVAL} for each run since. */
+  private long recentBytes;
+
   private int runsUntilTidy;
 
   /**
@@ -118,8 +121,8 @@ public final class StatisticsCollector {
    * no effect unless this node leads the control group.
    */
   public synchronized void collectIfLeading() throws QueueException {
-    unpaidBytes = Math.max(0, unpaidBytes - BYTES_PER_INTERVAL);
-    if (!entries.leading() || unpaidBytes > 0) {
+    recentBytes = Math.max(0, recentBytes - BYTES_PER_INTERVAL);
+    if (!entries.leading() || recentBytes > 0) {
       return;
     }
     if (--runsUntilTidy < 0 && !tidy()) {
@@ -245,7 +248,7 @@ public final class StatisticsCollector {
             KEY,
             StoredCountPositions.newBuilder().addAllNextIndexes(next).build(),
             positions.map(Row::revision).orElse(0L)));
-    unpaidBytes += all.stream().mapToLong(EntryChange::getSerializedSize).sum();
+    recentBytes += all.stream().mapToLong(EntryChange::getSerializedSize).sum();
     return entries.write(all);
   }
 

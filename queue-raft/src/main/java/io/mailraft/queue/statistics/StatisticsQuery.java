@@ -34,7 +34,10 @@ import java.util.stream.Stream;
 public final class StatisticsQuery {
   private static final int LIMIT_DEFAULT = 50;
   private static final int LIMIT_MAX = 5_000;
-  private static final int STEPS_MAX = 20_000;
+
+  /** Enough for the default number of rows on all days that are kept. */
+  private static final int STEPS_MAX = LIMIT_DEFAULT * (CountStore.DAYS_KEPT + 1);
+
   private static final Duration PERIOD_DEFAULT = Duration.ofDays(7);
 
   /** Number of names at which the smaller half is summed as "other". */

@@ -214,13 +214,13 @@ public final class QueueAccess {
    */
   public void beginContentRead(
       HttpCall exchange, OpenMessage message, SuppressionAccess.Audit audit) throws ApiException {
-    Optional<Account> stranger = stranger(exchange, message);
-    if (stranger.isPresent()) {
-      if (!has(stranger.get(), AccessRight.OPERATE)) {
-        throw lacks(stranger.get(), AccessRight.OPERATE);
+    Optional<Account> nonOwner = nonOwner(exchange, message);
+    if (nonOwner.isPresent()) {
+      if (!has(nonOwner.get(), AccessRight.OPERATE)) {
+        throw lacks(nonOwner.get(), AccessRight.OPERATE);
       }
       audit.add(
-          stranger.get().name(),
+          nonOwner.get().name(),
           exchange.client().getHostAddress(),
           "read content",
           message.id().toString());
@@ -229,12 +229,12 @@ public final class QueueAccess {
 
   /** Returns whether {@link #beginContentRead} would succeed. */
   public boolean mayReadContent(HttpCall exchange, OpenMessage message) {
-    return stranger(exchange, message)
+    return nonOwner(exchange, message)
         .map(account -> has(account, AccessRight.OPERATE))
         .orElse(true);
   }
 
-  private static Optional<Account> stranger(HttpCall exchange, OpenMessage message) {
+  private static Optional<Account> nonOwner(HttpCall exchange, OpenMessage message) {
     return exchange
         .account()
         .filter(account -> !OwnerFilter.of(account.id()).includes(message.envelope()));

@@ -36,7 +36,7 @@ public final class CountJournal {
   /** Number of tallies at which an entry continues in another row. */
   private static final int TALLIES_MAX = 200;
 
-  /** Start of {@code Attempt.signature} if there is none. */
+  /** Start of {@code Attempt.signature} if the message was not signed. */
   private static final String UNSIGNED = "unsigned:";
 
   /** In the order of the events, which is the same on every replica. */
