@@ -1,6 +1,7 @@
 package io.mailraft.api.client;
 
 import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -41,6 +43,14 @@ public final class AdminClient implements AutoCloseable {
 
   private static final Duration CLOSE_TIME_MAX = Duration.ofSeconds(1);
 
+  /**
+   * Status of the transport if its two threads have not met within a second, as on an overloaded
+   * machine. It has not connected yet, so the node has not received the request.
+   */
+  private static final String SLOW_START = "Timed out waiting for second handshake thread";
+
+  private static final int SLOW_STARTS_MAX = 10;
+
   private final String address;
   private final ManagedChannel channel;
 
@@ -53,7 +63,7 @@ public final class AdminClient implements AutoCloseable {
 
   private volatile Optional<String> outdatedReason = Optional.empty();
 
-  private AdminClient(String address, OkHttpChannelBuilder channel, TokenCredentials token) {
+  AdminClient(String address, OkHttpChannelBuilder channel, TokenCredentials token) {
     this.address = address;
     this.channel =
         channel.intercept(MetadataUtils.newCaptureMetadataInterceptor(headers, trailers)).build();
@@ -99,8 +109,9 @@ public final class AdminClient implements AutoCloseable {
    */
   public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Duration timeout)
       throws UnreachableException, AdminRefusedException {
+    CallOptions options = options(timeout);
     return translate(
-        () -> ClientCalls.blockingUnaryCall(channel, method, options(timeout), request),
+        () -> start(() -> ClientCalls.blockingUnaryCall(channel, method, options, request)),
         method,
         timeout);
   }
@@ -121,9 +132,9 @@ public final class AdminClient implements AutoCloseable {
   public <Q, R, E extends Exception> void stream(
       MethodDescriptor<Q, R> method, Q request, StreamConsumer<R, E> consumer)
       throws UnreachableException, AdminRefusedException, E {
+    CallOptions options = CallOptions.DEFAULT.withCallCredentials(token);
     Iterator<R> responses =
-        ClientCalls.blockingServerStreamingCall(
-            channel, method, CallOptions.DEFAULT.withCallCredentials(token), request);
+        translate(() -> startStream(method, options, request), method, Duration.ZERO);
     while (translate(responses::hasNext, method, Duration.ZERO)) {
       consumer.accept(responses.next());
     }
@@ -140,9 +151,9 @@ public final class AdminClient implements AutoCloseable {
   public <Q, R> boolean streamWhile(
       MethodDescriptor<Q, R> method, Q request, Duration timeout, Predicate<R> more)
       throws UnreachableException, AdminRefusedException {
-    Iterator<R> responses =
-        ClientCalls.blockingServerStreamingCall(channel, method, options(timeout), request);
     try {
+      Iterator<R> responses =
+          translate(() -> startStream(method, options(timeout), request), method, timeout);
       while (translate(responses::hasNext, method, timeout)) {
         if (!more.test(responses.next())) {
           return true;
@@ -156,6 +167,43 @@ public final class AdminClient implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /** Starts a call with a stream of responses, and waits for the first one or for the end. */
+  private <Q, R> Iterator<R> startStream(
+      MethodDescriptor<Q, R> method, CallOptions options, Q request) {
+    return start(
+        () -> {
+          Iterator<R> responses =
+              ClientCalls.blockingServerStreamingCall(channel, method, options, request);
+          var _ = responses.hasNext();
+          return responses;
+        });
+  }
+
+  /** Makes a call, and repeats it after {@link #SLOW_START}. */
+  private <T> T start(Supplier<T> call) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return call.get();
+      } catch (StatusRuntimeException e) {
+        boolean isSlowStart = String.valueOf(e.getStatus().getDescription()).startsWith(SLOW_START);
+        if (!isSlowStart || attempt == SLOW_STARTS_MAX) {
+          throw e;
+        }
+        forgetFailure();
+      }
+    }
+  }
+
+  /**
+   * Makes the next call open a connection. A failed channel would repeat its last error instead.
+   */
+  private void forgetFailure() {
+    CompletableFuture<Boolean> idle = new CompletableFuture<>();
+    channel.enterIdle();
+    channel.notifyWhenStateChanged(ConnectivityState.TRANSIENT_FAILURE, () -> idle.complete(true));
+    var _ = idle.completeOnTimeout(false, 1, TimeUnit.SECONDS).join();
   }
 
   /**
