@@ -263,8 +263,9 @@ class WebhookTest {
           });
       run.cluster.awaitDrained(ClusterRun.TIMEOUT);
       assertThat(run(node, 0, "webhook", "retry", "shop")).contains("is being repeated");
-      // The node still has the deleted events in memory, and would send them without a gap.
-      node.kill();
+      // The node still has the deleted events in memory, and would send them without a gap. It
+      // would after a kill, too, while it applies its log again up to their deletion.
+      assertThat(node.stop(ClusterRun.TIMEOUT)).isZero();
       receiver.script(_ -> Answer.OK);
       node.start();
       run.cluster.awaitReady(node, ClusterRun.TIMEOUT);
