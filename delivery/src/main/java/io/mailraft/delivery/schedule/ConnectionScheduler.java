@@ -278,7 +278,7 @@ final class ConnectionScheduler {
   }
 
   private Step evict(PooledConnection pooled) {
-    activate(pooled);
+    endIdle(pooled);
     beginClose(pooled);
     return new Step.Evict(pooled);
   }
@@ -366,8 +366,26 @@ final class ConnectionScheduler {
     return idle.contains(pooled);
   }
 
-  /** Called when a connection is no longer idle. */
+  /** Called when an idle connection is told to take a message. */
   void activate(PooledConnection pooled) {
+    endIdle(pooled);
+    setActivated(pooled, true);
+  }
+
+  /** Called when a connection looks for its next message. */
+  void onReady(PooledConnection pooled) {
+    setActivated(pooled, false);
+  }
+
+  private static void setActivated(PooledConnection pooled, boolean activated) {
+    if (pooled.activated != activated) {
+      pooled.activated = activated;
+      pooled.site().activated += activated ? 1 : -1;
+      pooled.siteSource().activated += activated ? 1 : -1;
+    }
+  }
+
+  private void endIdle(PooledConnection pooled) {
     if (idle.remove(pooled)) {
       pooled.siteSource().idle().remove(pooled);
       if (!pooled.charge().caps().isEmpty()) {
@@ -389,7 +407,7 @@ final class ConnectionScheduler {
     List<PooledConnection> all = new ArrayList<>();
     some.forEach(all::add);
     for (PooledConnection pooled : all) {
-      activate(pooled);
+      endIdle(pooled);
       beginClose(pooled);
     }
     return all;
@@ -416,7 +434,8 @@ final class ConnectionScheduler {
     SiteSource siteSource = pooled.siteSource();
     Site site = siteSource.site();
     pooled.gone = true;
-    activate(pooled);
+    endIdle(pooled);
+    setActivated(pooled, false);
     connections--;
     siteSource.source().connections--;
     siteSource.connected--;

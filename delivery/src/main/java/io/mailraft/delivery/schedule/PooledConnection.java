@@ -29,6 +29,9 @@ final class PooledConnection implements ConnectionLimits.Holder {
   /** Whether the host has answered a MAIL command on this connection. */
   boolean proven;
 
+  /** Whether it was idle, and has not yet looked for the work for which it was activated. */
+  boolean activated;
+
   /** Whether a transaction is over. */
   boolean completed;
 

@@ -88,6 +88,9 @@ final class Site {
   /** Connections being opened. */
   int opening;
 
+  /** Connections that were idle, and will take a message when their event loop gets to them. */
+  int activated;
+
   /** Open connections that do not close. */
   int connected;
 
@@ -258,6 +261,11 @@ final class Site {
 
   int connections() {
     return opening + connected;
+  }
+
+  /** Returns the number of connections that are about to take a waiting message. */
+  int taking() {
+    return opening + activated;
   }
 
   /** Returns the number of connections that are not idle. */

@@ -483,10 +483,10 @@ final class SiteRegistry {
 
   /**
    * Returns the source of the site's next connection; empty if another connection would not help.
-   * There must be more waiting messages than connections being opened. A site starts with one
-   * connection. Further ones are opened only for as many as have shown that the site works, so a
-   * site that hangs never uses many. If the site has reached its maximum, an idle connection from
-   * another source must close first.
+   * There must be more waiting messages than connections being opened or activated. A site starts
+   * with one connection. Further ones are opened only for as many as have shown that the site
+   * works, so a site that hangs never uses many. If the site has reached its maximum, an idle
+   * connection from another source must close first.
    *
    * @param spare whether the zone has free connections for sends whose permits are not available
    *     yet
@@ -511,18 +511,19 @@ final class SiteRegistry {
 
   private Optional<SiteSource> choose(
       Site site, int connectionsMax, long nowNanos, Predicate<SiteSource> mayOpen) {
-    if (site.messages() <= site.opening
+    if (site.messages() <= site.taking()
         || (site.connections() >= connectionsMax && site.busy() >= connectionsMax)
         || site.unproven() >= Math.max(1, site.proven)
         || site.held(nowNanos).isPresent()) {
       return Optional.empty();
     }
     for (SiteSource siteSource : site.siteSources().values()) {
-      if (siteSource.pinned().messages() > siteSource.opening && mayOpen.test(siteSource)) {
+      if (siteSource.pinned().messages() > siteSource.opening + siteSource.activated
+          && mayOpen.test(siteSource)) {
         return Optional.of(siteSource);
       }
     }
-    if (site.shared().messages() <= site.opening) {
+    if (site.shared().messages() <= site.taking()) {
       return Optional.empty();
     }
     return pool.draw(source -> mayOpen.test(siteSource(site, source)))

@@ -43,6 +43,9 @@ final class SiteSource implements ConnectionLimits.Claimant {
   /** Connections being opened. */
   int opening;
 
+  /** Connections that were idle, and will take a message when their event loop gets to them. */
+  int activated;
+
   /** Open connections that do not close. */
   int connected;
 

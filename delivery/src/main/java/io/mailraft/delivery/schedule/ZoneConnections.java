@@ -598,6 +598,7 @@ final class ZoneConnections {
       boolean exhausted,
       long nowNanos,
       PendingOutcomes outcomes) {
+    scheduler.onReady(pooled);
     boolean hasAnswered = transactions.remove(pooled) != null;
     SmtpConnection connection = pooled.connection();
     if (pooled.gone || connection.over()) {

@@ -467,4 +467,35 @@ class PoolTest {
       throw new IllegalStateException(e);
     }
   }
+
+  @Test
+  void bursts_that_the_idle_connections_can_take_open_no_connection() throws Exception {
+    int connections = 8;
+    CountDownLatch gate = new CountDownLatch(1);
+    CountDownLatch all = new CountDownLatch(connections);
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.DOT && point.transaction() == 1) {
+            all.countDown();
+            await(gate);
+          }
+          return SinkAction.PROCEED;
+        };
+    try (SmtpSink sink = sink(script);
+        Rig rig = Rig.to(sink.port()).connections(connections).idle(Rig.TIMEOUT).start()) {
+      for (int i = 0; i < 40; i++) {
+        rig.engine.offer(rig.message("a@to.example"));
+      }
+      assertThat(all.await(Rig.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      gate.countDown();
+      rig.await(40);
+      for (int burst = 0; burst < 50; burst++) {
+        for (int i = 0; i < 3; i++) {
+          rig.engine.offer(rig.message("a@to.example"));
+        }
+        rig.await(3);
+      }
+      assertThat(sink.connections()).isEqualTo(connections);
+    }
+  }
 }
