@@ -1,6 +1,6 @@
 package io.mailraft.delivery.dkim;
 
-import com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider;
+import io.mailraft.delivery.tls.NativeCryptography;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -8,37 +8,15 @@ import java.security.Provider;
 import java.security.Signature;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Signature engines. Amazon Corretto Crypto Provider signs three times as fast as the JDK, but
- * exists only for some platforms, and needs a temporary directory from which it can load its native
- * library. Otherwise the JDK signs.
+ * Signature engines. Amazon Corretto Crypto Provider signs three times as fast as the JDK, which
+ * signs where it is not available.
  */
 final class Cryptography {
-  private static final Logger LOG = LoggerFactory.getLogger(Cryptography.class);
-  private static final Optional<Provider> CORRETTO = corretto();
+  private static final Optional<Provider> CORRETTO = NativeCryptography.provider();
 
   private Cryptography() {}
-
-  private static Optional<Provider> corretto() {
-    try {
-      Provider provider = AmazonCorrettoCryptoProvider.INSTANCE;
-      Throwable failure = AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError();
-      if (failure == null) {
-        return Optional.of(provider);
-      }
-      log(failure);
-    } catch (LinkageError e) {
-      log(e);
-    }
-    return Optional.empty();
-  }
-
-  private static void log(Throwable failure) {
-    LOG.warn("DKIM signatures are slower: native library not loaded cause={}", failure.toString());
-  }
 
   /** Returns an engine for one signature. */
   static Signature signature(KeyAlgorithm algorithm) throws GeneralSecurityException {

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp.socket;
 
+import io.mailraft.delivery.tls.NativeCryptography;
 import io.mailraft.security.auth.TlsIdentity;
 import java.io.Closeable;
 import java.io.IOException;
@@ -17,6 +18,10 @@ import javax.net.ssl.SSLSocket;
  * @param outputEnd sends the alert close_notify
  */
 record TlsStreams(SSLSession session, InputStream in, OutputStream out, Closeable outputEnd) {
+  static {
+    NativeCryptography.preferAesGcm();
+  }
+
   /** Performs the handshake with the JDK, for the current versions of TLS. */
   static TlsStreams accept(SSLContext context, Socket socket) throws IOException {
     SSLSocket secured =
