@@ -322,6 +322,11 @@ public final class GroupReplica
     machine.fail(reason);
   }
 
+  /** Returns whether records wait for the next entry, which follows without a delay. */
+  public boolean hasWaitingRecords() {
+    return proposer.hasWaiting();
+  }
+
   /**
    * Saves the committed index that the log has reached on disk.
    *

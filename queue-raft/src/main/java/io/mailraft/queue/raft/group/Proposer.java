@@ -189,6 +189,16 @@ final class Proposer implements AutoCloseable {
     }
   }
 
+  /** Returns whether the next entry follows as soon as the one in progress is done. */
+  boolean hasWaiting() {
+    lock.lock();
+    try {
+      return !waiting.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Fails all records, present and future. */
   void end(Throwable reason) {
     List<Proposal> refused = new ArrayList<>();

@@ -795,7 +795,11 @@ public final class RaftHost implements AutoCloseable {
    * @param index last committed index
    */
   public void notifyCommit(String node, String group, long index) {
-    appenders.notifyCommit(replica(group).id(), RaftPeerId.valueOf(node), index);
+    GroupReplica replica = replica(group);
+    // Otherwise the next entry reports the commit, and a heartbeat would double the calls.
+    if (!replica.hasWaitingRecords()) {
+      appenders.notifyCommit(replica.id(), RaftPeerId.valueOf(node), index);
+    }
   }
 
   /**

@@ -71,9 +71,10 @@ public final class RatisProperties {
 
   /**
    * Bytes by which the log file grows in advance. They are filled with zeros, so that a commit need
-   * not change the length of the file.
+   * not change the length of the file. Ratis adds larger entries by their size, and their zeros are
+   * overwritten before the sync. So with this small value, few zeros reach the disk under load.
    */
-  private static final int PREALLOCATED_BYTES = 4 << 20;
+  private static final int PREALLOCATED_BYTES = 64 << 10;
 
   private static final int CACHED_SEGMENTS_MAX = 1;
   private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
