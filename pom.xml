@@ -98,6 +98,8 @@
     <swagger-ui.version>5.32.15</swagger-ui.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
+    <!-- 1.5.7-28 needs 0.3 s for its first call, because it uses the foreign function API. -->
+    <zstd-jni.version>1.5.7-18</zstd-jni.version>
 
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.15.0</compiler-plugin.version>
@@ -404,6 +406,11 @@
         <version>${rocksdb.version}</version>
         <!-- 10.4.2 was published without native libraries in its main jar; this one carries those of Linux with glibc. -->
         <classifier>linux64</classifier>
+      </dependency>
+      <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.davidmoten</groupId>

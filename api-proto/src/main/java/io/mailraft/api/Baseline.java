@@ -10,7 +10,7 @@ public final class Baseline {
    * Baseline of this build. Before the first release, raise it with each change that would misread
    * existing data. From the first release on, it never changes.
    */
-  public static final int NUMBER = 6;
+  public static final int NUMBER = 7;
 
   /** Baseline of data without a marker. */
   public static final int UNMARKED = 1;

@@ -1,6 +1,7 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -30,7 +31,8 @@ public final class MessageContent {
   /**
    * Returns the next chunk, at most 256 KiB; an empty array at the end.
    *
-   * @throws QueueException if the message has ended in the meantime
+   * @throws QueueException if the message has ended in the meantime, or was stored with an invalid
+   *     chunk
    * @throws CorruptStoreException if the stored content is damaged. The replica then stops, so that
    *     a node with an intact replica delivers the message
    */
@@ -41,15 +43,24 @@ public final class MessageContent {
       }
       return new byte[0];
     }
-    Optional<byte[]> chunk = shard.body(id, next);
+    Optional<Chunk> chunk = shard.body(id, next);
     if (chunk.isEmpty()) {
       if (shard.message(id).isEmpty()) {
         throw new QueueException(Reason.UNKNOWN, "message " + id + " has ended");
       }
       throw shard.damaged("chunk " + next + " of message " + id + " is missing");
     }
+    // The row is as it was proposed, so all replicas have the same error. They must not stop (I13).
+    byte[] content =
+        chunk
+            .get()
+            .content()
+            .orElseThrow(
+                () ->
+                    new QueueException(
+                        Reason.INVALID, "cannot decompress chunk " + next + " of message " + id));
     next++;
-    read += chunk.get().length;
-    return chunk.get();
+    read += content.length;
+    return content;
   }
 }

@@ -13,6 +13,7 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.api.stored.StoredUpload;
 import io.mailraft.config.flow.Sender;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
@@ -91,7 +92,10 @@ final class MessageTable {
         return Optional.of(
             "message " + id + " has its content in the record, but chunks are stored as well");
       }
-      batch.put(ShardKeys.BODY, ShardKeys.body(id, 0), ContentRow.of(id, 0, record.getBody()));
+      batch.put(
+          ShardKeys.BODY,
+          ShardKeys.body(id, 0),
+          ContentRow.of(id, 0, new Chunk(record.getBody(), record.getCompressed())));
     } else {
       BitSet stored = upload(id, batch).map(MessageTable::chunksOf).orElseGet(BitSet::new);
       if (stored.cardinality() != chunks || stored.length() != chunks) {
@@ -232,7 +236,9 @@ final class MessageTable {
     }
     stored.set(number);
     batch.put(
-        ShardKeys.BODY, ShardKeys.body(id, number), ContentRow.of(id, number, record.getBody()));
+        ShardKeys.BODY,
+        ShardKeys.body(id, number),
+        ContentRow.of(id, number, new Chunk(record.getBody(), record.getCompressed())));
     batch.put(
         ShardKeys.UPLOAD,
         ShardKeys.message(id),

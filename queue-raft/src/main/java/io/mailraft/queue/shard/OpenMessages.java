@@ -1,7 +1,5 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.QueuePriority;
@@ -12,6 +10,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.ContentRow;
@@ -70,7 +69,8 @@ public record OpenMessages(Shard shard, ReadView view) {
       return Optional.empty();
     }
     if (message.getChunks() == 1) {
-      record.setBody(content(id, 0));
+      Chunk chunk = content(id, 0);
+      record.setBody(chunk.bytes()).setCompressed(chunk.compressed());
     } else {
       record.setChunks(message.getChunks());
     }
@@ -79,19 +79,20 @@ public record OpenMessages(Shard shard, ReadView view) {
 
   /** Returns a record with a chunk of a large message. */
   public Record chunk(MessageId id, int number) {
+    Chunk chunk = content(id, number);
     return Record.newBuilder()
         .setStoreChunk(
             StoreChunk.newBuilder()
                 .setId(id.toByteString())
                 .setNumber(number)
-                .setBody(content(id, number)))
+                .setBody(chunk.bytes())
+                .setCompressed(chunk.compressed()))
         .build();
   }
 
-  private ByteString content(MessageId id, int number) {
+  private Chunk content(MessageId id, int number) {
     byte[] row = view.get(ShardKeys.BODY, ShardKeys.body(id, number)).orElseThrow();
-    return ContentRow.content(id, number, row)
-        .map(UnsafeByteOperations::unsafeWrap)
+    return ContentRow.chunk(id, number, row)
         .orElseThrow(
             () -> shard.damaged("wrong checksum of chunk " + number + " of message " + id));
   }

@@ -13,6 +13,7 @@ import io.mailraft.api.log.TrimHistory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
@@ -383,13 +384,13 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    * @param chunk number of the chunk, from 0
    * @throws CorruptStoreException if the chunk is damaged; the replica stops
    */
-  public Optional<byte[]> body(MessageId id, int chunk) {
+  public Optional<Chunk> body(MessageId id, int chunk) {
     return group()
         .view()
         .get(ShardKeys.BODY, ShardKeys.body(id, chunk))
         .map(
             row ->
-                ContentRow.content(id, chunk, row)
+                ContentRow.chunk(id, chunk, row)
                     .orElseThrow(
                         () -> damaged("wrong checksum of chunk " + chunk + " of message " + id)));
   }
@@ -408,7 +409,7 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     DeliveryId chunk = ShardKeys.lastDelivery(key);
     MessageId id = chunk.message();
     if (value.isPresent()) {
-      if (ContentRow.content(id, chunk.seq(), value.get()).isEmpty()) {
+      if (ContentRow.chunk(id, chunk.seq(), value.get()).isEmpty()) {
         throw damaged("wrong checksum of chunk " + chunk.seq() + " of message " + id);
       }
     } else if (MessageTable.find(id, state)

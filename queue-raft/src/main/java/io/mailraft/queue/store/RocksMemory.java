@@ -43,7 +43,7 @@ public final class RocksMemory implements AutoCloseable {
       throw new IllegalArgumentException(
           "memory limit of the databases is " + bytes + " bytes; set at least " + BYTES_MIN);
     }
-    RocksLibrary.load();
+    NativeLibraries.load();
     Env env = Env.getDefault();
     env.setBackgroundThreads(FLUSH_THREADS, Priority.HIGH);
     env.setBackgroundThreads(COMPACTION_THREADS, Priority.LOW);

@@ -116,7 +116,6 @@ final class RocksOptions implements AutoCloseable {
             .setEnableBlobFiles(true)
             .setMinBlobSize(BLOB_BYTES_MIN)
             .setBlobFileSize(BLOB_FILE_BYTES)
-            .setBlobCompressionType(CompressionType.LZ4_COMPRESSION)
             .setEnableBlobGarbageCollection(true)
             .setBlobGarbageCollectionAgeCutoff(0.5)
             .setBlobGarbageCollectionForceThreshold(0.5);

@@ -206,7 +206,7 @@ public final class RocksStore implements Store {
     return get(latestOptions, table, key);
   }
 
-  /** Without the C++ exception with which RocksDB reports a missing key to {@link #get}. */
+  /** Does not copy the value. {@code keyExists} of RocksDB is faster, but hides read errors. */
   @Override
   public boolean contains(Table table, byte[] key) {
     closeLock.readLock().lock();

@@ -1,12 +1,12 @@
 package io.mailraft.queue.submit;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.mailraft.api.log.DropUploads;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -28,7 +28,7 @@ import java.util.concurrent.ExecutionException;
 /** Upload of a message to one shard. */
 final class ReplicatedUpload implements Upload {
   /** Maximum size of a chunk, and of a message that is stored in a single record, in bytes. */
-  static final int CHUNK_BYTES = 256 << 10;
+  static final int CHUNK_BYTES = Chunk.BYTES_MAX;
 
   /** Maximum number of chunks in flight. */
   static final int IN_FLIGHT_MAX = 8;
@@ -133,13 +133,15 @@ final class ReplicatedUpload implements Upload {
       throw new QueueException(Reason.DISK_FULL, "the disk of this node is nearly full");
     }
     int pieces = pieces(buffer.length);
+    Chunk chunk = Chunk.of(buffer, filled);
     Record record =
         Record.newBuilder()
             .setStoreChunk(
                 StoreChunk.newBuilder()
                     .setId(id.toByteString())
                     .setNumber(chunks++)
-                    .setBody(UnsafeByteOperations.unsafeWrap(buffer, 0, filled)))
+                    .setBody(chunk.bytes())
+                    .setCompressed(chunk.compressed()))
             .build();
     buffer = new byte[0];
     filled = 0;
@@ -231,7 +233,8 @@ final class ReplicatedUpload implements Upload {
             .setBodyBytes(bytes)
             .addAllRecipients(recipients);
     if (chunks == 0) {
-      message.setBody(UnsafeByteOperations.unsafeWrap(buffer, 0, filled));
+      Chunk chunk = Chunk.of(buffer, filled);
+      message.setBody(chunk.bytes()).setCompressed(chunk.compressed());
     } else {
       if (filled > 0) {
         storeChunk();

@@ -53,6 +53,17 @@ class MessageContentTest {
     damaged(stored -> stored.shorten(1), CHUNKS, " bytes");
   }
 
+  @Test
+  void i13_an_invalid_frame_fails_its_message_and_does_not_stop_the_replica() throws Exception {
+    try (StoredContent stored = new StoredContent(CHUNKS)) {
+      stored.storeInvalidFrame(0);
+      assertThatThrownBy(open(stored)::next)
+          .isInstanceOf(QueueException.class)
+          .hasMessageContaining("cannot decompress chunk 0");
+      assertThat(stored.stopped()).isEmpty();
+    }
+  }
+
   /** Checks that the intact chunks are returned first, and that the next read then fails. */
   private static void damaged(Consumer<StoredContent> damage, int intact, String message)
       throws Exception {

@@ -8,6 +8,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -59,13 +60,13 @@ class DamagedContentTest {
 
   @Test
   void i2_sound_content_is_served() {
-    assertThat(shard.body(ID, 0)).hasValue(CONTENT.toByteArray());
+    assertThat(shard.body(ID, 0)).hasValue(new Chunk(CONTENT, false));
     assertThat(group.stopped()).isEmpty();
   }
 
   @Test
   void i2_changed_content_is_not_served_and_stops_the_replica() {
-    byte[] row = ContentRow.of(ID, 0, CONTENT);
+    byte[] row = ContentRow.of(ID, 0, new Chunk(CONTENT, false));
     row[5] ^= 1;
     group.overwrite(ShardKeys.BODY, ShardKeys.body(ID, 0), row);
     assertThatThrownBy(() -> shard.body(ID, 0))

@@ -10,6 +10,7 @@ import io.mailraft.api.link.Rows;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.peer.PeerException;
 import io.mailraft.queue.peer.ReplicaService;
@@ -180,9 +181,9 @@ class RemoteGroupTest {
   void i2_damaged_content_stops_its_replica_and_comes_from_another_one() {
     StoredContent damaged = replica("n1").stored;
     Shard shard = shard();
-    assertThat(shard.body(damaged.id(), 0)).hasValue(damaged.chunk(0));
+    assertThat(shard.body(damaged.id(), 0).flatMap(Chunk::content)).hasValue(damaged.chunk(0));
     damaged.flip(1);
-    assertThat(shard.body(damaged.id(), 1)).hasValue(damaged.chunk(1));
+    assertThat(shard.body(damaged.id(), 1).flatMap(Chunk::content)).hasValue(damaged.chunk(1));
     assertThat(damaged.stopped()).get().isInstanceOf(CorruptStoreException.class);
     assertThat(replica("n2").stored.stopped()).isEmpty();
   }
@@ -191,7 +192,7 @@ class RemoteGroupTest {
   void i2_missing_content_stops_its_replica_and_comes_from_another_one() {
     StoredContent damaged = replica("n1").stored;
     damaged.lose(2);
-    assertThat(shard().body(damaged.id(), 2)).hasValue(damaged.chunk(2));
+    assertThat(shard().body(damaged.id(), 2).flatMap(Chunk::content)).hasValue(damaged.chunk(2));
     assertThat(damaged.stopped()).get().isInstanceOf(CorruptStoreException.class);
   }
 

@@ -6,6 +6,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.shard.row.ContentRow;
@@ -96,7 +97,7 @@ public final class StoredContent implements AutoCloseable {
 
   /** Flips one bit in the row of a chunk. */
   public void flip(int chunk) {
-    byte[] row = ContentRow.of(ID, chunk, content(chunk));
+    byte[] row = row(chunk, content(chunk));
     row[5] ^= 1;
     group.overwrite(ShardKeys.BODY, ShardKeys.body(ID, chunk), row);
   }
@@ -106,12 +107,24 @@ public final class StoredContent implements AutoCloseable {
     group.overwrite(
         ShardKeys.BODY,
         ShardKeys.body(ID, chunk),
-        ContentRow.of(ID, chunk, content(chunk).substring(0, content(chunk).size() - 1)));
+        row(chunk, content(chunk).substring(0, content(chunk).size() - 1)));
+  }
+
+  /** Replaces a chunk by a row with a valid checksum, whose bytes are no valid frame. */
+  public void storeInvalidFrame(int chunk) {
+    group.overwrite(
+        ShardKeys.BODY,
+        ShardKeys.body(ID, chunk),
+        ContentRow.of(ID, chunk, new Chunk(content(chunk), true)));
+  }
+
+  private static byte[] row(int chunk, ByteString content) {
+    return ContentRow.of(ID, chunk, new Chunk(content, false));
   }
 
   /** Replaces the row of one chunk by the row of another one. */
   public void misplace(int from, int to) {
-    group.overwrite(ShardKeys.BODY, ShardKeys.body(ID, to), ContentRow.of(ID, from, content(from)));
+    group.overwrite(ShardKeys.BODY, ShardKeys.body(ID, to), row(from, content(from)));
   }
 
   /** Removes all rows of the message, as if it had ended. */

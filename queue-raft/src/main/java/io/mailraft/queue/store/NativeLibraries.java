@@ -1,5 +1,6 @@
 package io.mailraft.queue.store;
 
+import com.github.luben.zstd.util.Native;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,17 +9,17 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loader of RocksDB's native library. RocksDB's own loader copies 15 MB from the jar into the
- * temporary directory, and deletes the copy only at a normal exit. A node that is killed repeatedly
- * would fill the disk. This class deletes the copy as soon as it is loaded, so its space is freed
- * when the process ends.
+ * Loader of the native libraries of RocksDB and Zstandard. RocksDB's own loader copies 15 MB from
+ * the jar into the temporary directory, and deletes the copy only at a normal exit. A node that is
+ * killed repeatedly would fill the disk. This class deletes the copy as soon as it is loaded, so
+ * its space is freed when the process ends.
  */
-final class RocksLibrary {
-  private RocksLibrary() {}
+final class NativeLibraries {
+  private NativeLibraries() {}
 
   /**
-   * Loads the library if it is not loaded yet. Call this method before the first use of a class of
-   * RocksDB.
+   * Loads the libraries if they are not loaded yet. Call this method before the first use of a
+   * class of RocksDB.
    *
    * @throws StoreException if the temporary directory ({@code java.io.tmpdir}) is not writable, or
    *     is mounted noexec
@@ -29,6 +30,8 @@ final class RocksLibrary {
       try {
         NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
         RocksDB.loadLibrary();
+        // Now, because the disk can be full when the first large message arrives.
+        Native.load();
       } finally {
         try (Stream<Path> copies = Files.list(directory)) {
           for (Path copy : copies.toList()) {
@@ -39,7 +42,7 @@ final class RocksLibrary {
       }
     } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
       throw new StoreException(
-          "cannot load the native library of RocksDB from "
+          "cannot load the native libraries of RocksDB and Zstandard from "
               + System.getProperty("java.io.tmpdir")
               + ": "
               + e

@@ -1,0 +1,63 @@
+package io.mailraft.queue.model;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdException;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.Optional;
+
+/**
+ * Part of the content of a message, in the form in which it is replicated and stored. The accepting
+ * node compresses it once, and only its readers decompress it. Apply copies the bytes, so replicas
+ * agree even if their libraries differ (I8).
+ *
+ * @param compressed whether the bytes are a Zstandard frame (RFC 8878) with the size and the
+ *     checksum of its content
+ */
+public record Chunk(ByteString bytes, boolean compressed) {
+  /** Largest content, in bytes. */
+  public static final int BYTES_MAX = 256 << 10;
+
+  /** Smaller chunks would save less than a page of the disk. */
+  private static final int COMPRESSED_FROM_BYTES = 4 << 10;
+
+  private static final int LEVEL = 1;
+
+  /**
+   * Returns the chunk for some content. It is compressed if that saves at least a tenth.
+   *
+   * @param buffer has the content at its start; it must not be changed afterwards
+   * @param length bytes of content, at most {@link #BYTES_MAX}
+   */
+  public static Chunk of(byte[] buffer, int length) {
+    if (length >= COMPRESSED_FROM_BYTES) {
+      byte[] frame = new byte[Math.toIntExact(Zstd.compressBound(length))];
+      try (ZstdCompressCtx context = new ZstdCompressCtx().setLevel(LEVEL).setChecksum(true)) {
+        int size = context.compressByteArray(frame, 0, frame.length, buffer, 0, length);
+        if (size <= length - length / 10) {
+          // A copy, because the limits of the heap count only the size of a record (I9).
+          return new Chunk(ByteString.copyFrom(frame, 0, size), true);
+        }
+      }
+    }
+    return new Chunk(UnsafeByteOperations.unsafeWrap(buffer, 0, length), false);
+  }
+
+  /** Returns the content; empty if the frame is invalid, or its checksum does not match. */
+  public Optional<byte[]> content() {
+    byte[] stored = bytes.toByteArray();
+    if (!compressed) {
+      return Optional.of(stored);
+    }
+    long size = stored.length == 0 ? -1 : Zstd.getFrameContentSize(stored);
+    if (size <= 0 || size > BYTES_MAX) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Zstd.decompress(stored, (int) size));
+    } catch (ZstdException _) {
+      return Optional.empty();
+    }
+  }
+}
