@@ -55,7 +55,8 @@ public record PeerCertificate(Path certificate, Path key, Path authority, TestAu
         issuer);
   }
 
-  private static Path pem(Path directory, String name, String kind, byte[] content)
+  /** Writes a PEM file with a label like {@code PRIVATE KEY} (RFC 7468), and returns it. */
+  public static Path pem(Path directory, String name, String kind, byte[] content)
       throws IOException {
     String text =
         "-----BEGIN %s-----\n%s\n-----END %s-----\n"

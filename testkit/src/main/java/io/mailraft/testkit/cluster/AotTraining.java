@@ -1,25 +1,34 @@
 package io.mailraft.testkit.cluster;
 
+import io.mailraft.testkit.PeerCertificate;
 import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.TestCertificate;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 
 /**
  * Training run that creates the JVM's ahead-of-time caches for nodes and for commands (JEP 483,
- * 515). The first one holds the classes and method profiles of a node that relays mail in a cluster
- * of three. With it, a start takes less than half the time, and the JVM compiles frequently used
- * methods sooner. The second one holds the classes of {@code mailraft status}, most of which other
- * commands need, too. A cache can be used only with the class path for which it was created.
+ * 515). The first one holds the classes and method profiles of a node that relays signed mail over
+ * TLS in a cluster of three, as the leader of one shard and a follower of the others. With it, a
+ * start takes less than half the time, and the JVM compiles frequently used methods sooner. The
+ * second one holds the classes of {@code mailraft status}, most of which other commands need, too.
+ * A cache can be used only with the class path for which it was created.
  */
 public final class AotTraining {
   private static final int SESSIONS = 20;
@@ -27,6 +36,7 @@ public final class AotTraining {
   /** Number of messages after which the JVM has profiles of the frequently used methods. */
   private static final int MESSAGES = 2_000;
 
+  private static final int BODY_BYTES_MAX = 100_000;
   private static final long SEED = 1;
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -63,23 +73,37 @@ public final class AotTraining {
       throws IOException, InterruptedException, TimeoutException {
     Path newCache = cache.resolveSibling(cache.getFileName() + ".new");
     DeliveryLedger deliveryLedger = new DeliveryLedger();
-    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(deliveryLedger::arrived));
+    Map<String, NodeEnvironment> environments = new HashMap<>();
+    for (int number = 1; number <= nodes; number++) {
+      // The other nodes leave the processors to the compilers of the first one.
+      String option = number == 1 ? "-XX:AOTCacheOutput=" + newCache : "-XX:TieredStopAtLevel=1";
+      environments.put("n" + number, NodeEnvironment.DEFAULT.withJavaOptions(List.of(option)));
+    }
+    try (SmtpSink sink =
+            SmtpSink.start(
+                SmtpSink.Options.of(deliveryLedger::arrived)
+                    .withTls(TestCertificate.selfSigned("sink.example")));
         LocalCluster cluster =
             LocalCluster.create(
                 LocalCluster.Options.of(nodes, sink.port())
+                    // For TLS between the nodes. This node is not started.
+                    .withAdditionalNodes(1)
+                    .withShards(nodes)
+                    .withSettings("log: { messages: true }")
                     .withLauncher(launcher)
-                    .withEnvironments(
-                        Map.of(
-                            "n1",
-                            NodeEnvironment.DEFAULT.withJavaOptions(
-                                List.of("-XX:AOTCacheOutput=" + newCache)))))) {
+                    .withEnvironments(environments))) {
+      SSLContext tls = addKeys(cluster);
       cluster.startAll(TIMEOUT);
       if (commandCache.isPresent()) {
         trainCommand(cluster.nodes().getFirst(), commandCache.get());
       }
-      try (LoadClient load =
-          LoadClient.start(
-              LoadClient.Options.of(cluster.smtp(), SESSIONS, messages, SEED), deliveryLedger)) {
+      Map<String, InetSocketAddress> targets =
+          cluster.nodes().stream().collect(Collectors.toMap(NodeProcess::id, NodeProcess::smtp));
+      LoadClient.Options options =
+          LoadClient.Options.of(targets, SESSIONS, messages, SEED)
+              .withBodyBytesMax(BODY_BYTES_MAX)
+              .withTls(tls);
+      try (LoadClient load = LoadClient.start(options, deliveryLedger)) {
         int failed = load.await(TIMEOUT);
         if (failed > 0) {
           throw new IOException(failed + " messages were not accepted");
@@ -99,6 +123,35 @@ public final class AotTraining {
     } finally {
       Files.deleteIfExists(newCache);
       Files.deleteIfExists(newCache.resolveSibling(newCache.getFileName() + ".config"));
+    }
+  }
+
+  /** Gives the nodes a DKIM key and a certificate for SMTP. Returns the context for clients. */
+  private static SSLContext addKeys(LocalCluster cluster) throws IOException {
+    PeerCertificate certificate =
+        PeerCertificate.make(
+            cluster.directory().resolve("smtp"), List.of(NodeEnvironment.LOOPBACK));
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+      generator.initialize(2048);
+      byte[] key = generator.generateKeyPair().getPrivate().getEncoded();
+      for (NodeProcess node : cluster.nodes()) {
+        Files.writeString(
+            Files.createDirectories(node.configFile().resolveSibling("conf.d")).resolve("tls.yaml"),
+            "smtp: { tls: { certificate: \"%s\", key: \"%s\" } }"
+                .formatted(certificate.certificate(), certificate.key()));
+        var _ =
+            PeerCertificate.pem(
+                Files.createDirectories(node.configFile().resolveSibling("keys")),
+                "sender.example.s1.pem",
+                "PRIVATE KEY",
+                key);
+      }
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, certificate.issuer().trust().getTrustManagers(), null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot create the keys of the training", e);
     }
   }
 

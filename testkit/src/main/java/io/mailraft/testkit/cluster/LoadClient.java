@@ -11,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ public final class LoadClient implements AutoCloseable {
    * @param recipientsMax maximum number of recipients of a message
    * @param messageTimeMax time limit for each message
    * @param replyTimeout timeout for each reply; after it, the client closes the connection
+   * @param tls context for STARTTLS; empty for clear text
    */
   public record Options(
       Map<String, InetSocketAddress> targets,
@@ -42,7 +44,8 @@ public final class LoadClient implements AutoCloseable {
       int bodyBytesMax,
       int recipientsMax,
       Duration messageTimeMax,
-      Duration replyTimeout) {
+      Duration replyTimeout,
+      Optional<SSLContext> tls) {
 
     /** Returns settings for small messages with one to three recipients. */
     public static Options of(
@@ -55,25 +58,56 @@ public final class LoadClient implements AutoCloseable {
           4096,
           3,
           Duration.ofSeconds(60),
-          Duration.ofSeconds(30));
+          Duration.ofSeconds(30),
+          Optional.empty());
     }
 
     /** Returns a copy with another timeout for replies. */
     public Options withReplyTimeout(Duration other) {
       return new Options(
-          targets, sessions, messages, seed, bodyBytesMax, recipientsMax, messageTimeMax, other);
+          targets,
+          sessions,
+          messages,
+          seed,
+          bodyBytesMax,
+          recipientsMax,
+          messageTimeMax,
+          other,
+          tls);
     }
 
     /** Returns a copy with another maximum size of a body. */
     public Options withBodyBytesMax(int other) {
       return new Options(
-          targets, sessions, messages, seed, other, recipientsMax, messageTimeMax, replyTimeout);
+          targets,
+          sessions,
+          messages,
+          seed,
+          other,
+          recipientsMax,
+          messageTimeMax,
+          replyTimeout,
+          tls);
     }
 
     /** Returns a copy with another time limit for each message. */
     public Options withMessageTimeMax(Duration other) {
       return new Options(
-          targets, sessions, messages, seed, bodyBytesMax, recipientsMax, other, replyTimeout);
+          targets, sessions, messages, seed, bodyBytesMax, recipientsMax, other, replyTimeout, tls);
+    }
+
+    /** Returns a copy whose sessions use STARTTLS. */
+    public Options withTls(SSLContext context) {
+      return new Options(
+          targets,
+          sessions,
+          messages,
+          seed,
+          bodyBytesMax,
+          recipientsMax,
+          messageTimeMax,
+          replyTimeout,
+          Optional.of(context));
     }
   }
 
@@ -190,10 +224,7 @@ public final class LoadClient implements AutoCloseable {
     private Optional<Boolean> attempt(TestMessage testMessage, Target target, long startNanos) {
       SmtpClientSession open;
       try {
-        open =
-            session == null
-                ? SmtpClientSession.open(target.address(), options.replyTimeout())
-                : session;
+        open = session == null ? open(target) : session;
         session = open;
       } catch (IOException e) {
         switchTarget(target, String.valueOf(e.getMessage()));
@@ -222,6 +253,11 @@ public final class LoadClient implements AutoCloseable {
           yield Optional.empty();
         }
       };
+    }
+
+    private SmtpClientSession open(Target target) throws IOException {
+      SmtpClientSession clear = SmtpClientSession.open(target.address(), options.replyTimeout());
+      return options.tls().isPresent() ? clear.startTls(options.tls().get()) : clear;
     }
 
     private void switchTarget(Target target, String reason) {

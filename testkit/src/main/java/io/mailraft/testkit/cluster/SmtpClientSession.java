@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,25 @@ public final class SmtpClientSession implements AutoCloseable {
       session.requirePositive(session.reply());
       session.requirePositive(session.command("EHLO load.example"));
       return session;
+    } catch (IOException e) {
+      socket.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Starts TLS (RFC 3207) and sends EHLO again. Closes this session if that fails.
+   *
+   * @return the session that replaces this one
+   */
+  public SmtpClientSession startTls(SSLContext context) throws IOException {
+    try {
+      requirePositive(command("STARTTLS"));
+      SmtpClientSession secured =
+          new SmtpClientSession(
+              context.getSocketFactory().createSocket(socket, null, socket.getPort(), true));
+      requirePositive(secured.command("EHLO load.example"));
+      return secured;
     } catch (IOException e) {
       socket.close();
       throw e;
