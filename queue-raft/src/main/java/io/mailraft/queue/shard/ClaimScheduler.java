@@ -173,6 +173,16 @@ final class ClaimScheduler implements ShardEvents {
     wakeForWork();
   }
 
+  /** Sets the nodes that get claims first while they have free connections. Called periodically. */
+  void preferNodes(Set<Integer> preferred) {
+    lock.lock();
+    try {
+      nodes.setPreferred(preferred);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private void updateAvoidedNodes() {
     if (nodes.setOverflowingZones(reassignments.overflowingZones())) {
       rotation.unparkAll();

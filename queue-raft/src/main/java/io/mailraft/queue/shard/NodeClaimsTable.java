@@ -20,11 +20,18 @@ import java.util.Set;
  * the lock of the {@link ClaimScheduler}.
  */
 final class NodeClaimsTable implements Reassignments.Nodes {
+  /**
+   * Factor for the room of preferred nodes. A node asks for four claims per connection, so it stays
+   * ahead of an idle node until its connections are in use.
+   */
+  private static final double PREFERRED_WEIGHT = 4.0 / 3;
+
   private final int self;
   private final Map<Integer, NodeClaims> nodeClaims = new HashMap<>();
   private final Map<Integer, ShardStateMachine.Fence> fences = new HashMap<>();
   private Map<Integer, Set<String>> overflowingZones = Map.of();
   private Map<Integer, Set<String>> unreachedZones = Map.of();
+  private Set<Integer> preferred = Set.of();
 
   /**
    * @param self number of this node, which is preferred among equal nodes because its replica
@@ -87,6 +94,11 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     return changed;
   }
 
+  /** Sets the nodes whose room counts more in {@link #nodeWithMostRoom}. */
+  void setPreferred(Set<Integer> next) {
+    preferred = next;
+  }
+
   private boolean isAvoided(int node, Lane lane) {
     return overflowingZones.getOrDefault(node, Set.of()).contains(lane.zone())
         || unreachedZones.getOrDefault(node, Set.of()).contains(lane.zone());
@@ -128,8 +140,10 @@ final class NodeClaimsTable implements Reassignments.Nodes {
         .filter(entry -> !excluded.contains(entry.getKey()) && isCandidate(entry, lane))
         .filter(entry -> entry.getValue().room(lane) > 0)
         .max(
-            Comparator.<Map.Entry<Integer, NodeClaims>>comparingInt(
-                    entry -> entry.getValue().room(lane))
+            Comparator.<Map.Entry<Integer, NodeClaims>>comparingDouble(
+                    entry ->
+                        entry.getValue().room(lane)
+                            * (preferred.contains(entry.getKey()) ? PREFERRED_WEIGHT : 1))
                 .thenComparing(entry -> entry.getKey() == self));
   }
 

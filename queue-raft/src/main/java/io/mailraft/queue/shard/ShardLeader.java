@@ -20,6 +20,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
+import io.mailraft.queue.raft.GroupMembers;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.shard.claim.ClaimSession;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -400,8 +402,26 @@ final class ShardLeader implements AutoCloseable {
                     NodeRecord::number,
                     node -> settings.unreachedZones().apply(node.name()),
                     (one, _) -> one)));
+    scheduler.preferNodes(preferredNodes());
     releaseDue();
     reroute();
+  }
+
+  /**
+   * Returns the nodes that can read the content from their own disk. With fewer shards than nodes,
+   * none is preferred, because the sources of nodes without any replica would be idle.
+   */
+  private Set<Integer> preferredNodes() {
+    List<NodeRecord> live =
+        control.get().nodes().values().stream().filter(NodeRecord::live).toList();
+    if (settings.shards().getAsInt() < live.size()) {
+      return Set.of();
+    }
+    Set<String> replicas = group.members().map(GroupMembers::nodes).orElse(Set.of());
+    return live.stream()
+        .filter(node -> replicas.contains(node.name()))
+        .map(NodeRecord::number)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   private void cleanUp() throws InterruptedException {

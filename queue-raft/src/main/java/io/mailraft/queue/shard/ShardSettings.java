@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -22,6 +23,7 @@ import java.util.function.ToIntFunction;
  * @param laneBytesMax returns the heap for the lanes with queued or claimed deliveries
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach
  * @param weights returns the weight of the account with an id; must not block
+ * @param shards returns the number of shards of the cluster
  */
 public record ShardSettings(
     Duration rememberEnded,
@@ -32,7 +34,8 @@ public record ShardSettings(
     Supplier<Optional<UnreadEvents>> unread,
     LongSupplier laneBytesMax,
     Function<String, Set<String>> unreachedZones,
-    ToIntFunction<String> weights) {
+    ToIntFunction<String> weights,
+    IntSupplier shards) {
 
   /** Settings of a shard without readers of the event stream and without a limit of lanes. */
   public ShardSettings(
@@ -50,6 +53,7 @@ public record ShardSettings(
         Optional::empty,
         () -> Long.MAX_VALUE,
         node -> Set.of(),
-        _ -> 1);
+        _ -> 1,
+        () -> 1);
   }
 }

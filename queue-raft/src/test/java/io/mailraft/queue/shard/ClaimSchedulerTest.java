@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -357,5 +358,26 @@ class ClaimSchedulerTest {
       }
     }
     assertThat(ids(claimed)).hasSize(stems.size()).containsExactlyInAnyOrderElementsOf(stored);
+  }
+
+  @Test
+  void a_preferred_node_gets_the_claims_until_a_quarter_of_its_room_is_used() {
+    int replica = 2;
+    apply(
+        Record.newBuilder()
+            .setFence(FenceNode.newBuilder().setNode(replica).setEpoch(EPOCH).setLive(true)));
+    want(18);
+    scheduler.attach(replica, EPOCH, Map.of("default", 18), List.of(), session);
+    scheduler.preferNodes(Set.of(replica));
+    List<Integer> chosen = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      store("a.example");
+      for (ClaimDeliveries plan : scheduler.plan()) {
+        chosen.add(plan.getNode());
+        apply(Record.newBuilder().setClaim(plan));
+        scheduler.settle(plan);
+      }
+    }
+    assertThat(chosen).containsExactly(replica, replica, replica, replica, replica, NODE);
   }
 }

@@ -64,7 +64,8 @@ class HistoryRetentionTest {
             unread,
             () -> Long.MAX_VALUE,
             node -> Set.of(),
-            account -> 1));
+            account -> 1,
+            () -> 1));
   }
 
   private void apply(Record.Builder record) {

@@ -134,7 +134,8 @@ class LaneMemoryTest {
               return bytesMax.get();
             },
             node -> Set.of(),
-            account -> 1);
+            account -> 1,
+            () -> 1);
     ClusterState control = new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0));
     try (ShardLeader leader =
         new ShardLeader(
