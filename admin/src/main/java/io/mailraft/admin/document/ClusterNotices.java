@@ -2,12 +2,22 @@ package io.mailraft.admin.document;
 
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.traffic.TrafficHistory.Minute;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /** Notices to operators about the cluster, for example that a node must be upgraded. */
 public final class ClusterNotices {
+  /** Deliveries per second for each shard from which its leader needs about half a core. */
+  private static final int BUSY_SHARD_RATE = 200;
+
+  private static final int BUSY_MINUTES = 2;
+
   private final String version;
   private final Queue queue;
 
@@ -70,6 +80,31 @@ public final class ClusterNotices {
         .map(
             pending -> DocumentRpcs.describe(pending) + "; to keep it, run mailraft config confirm")
         .ifPresent(all::add);
+    long minute = TimeUnit.MILLISECONDS.toMinutes(queue.clusterClock().millis());
+    moreShards(
+            queue.members().present().size(),
+            queue.members().shards(),
+            queue.traffic().minutes(Optional.empty(), minute - BUSY_MINUTES, BUSY_MINUTES).stream()
+                .map(Minute::accepted)
+                .toList())
+        .ifPresent(all::add);
     return all;
+  }
+
+  /**
+   * Recommends a shard for each node if the present ones are busy. Otherwise more shards only cost
+   * CPU time, because their log entries are smaller.
+   *
+   * @param accepted accepted deliveries of each of the last complete minutes
+   */
+  static Optional<String> moreShards(int nodes, int shards, List<Long> accepted) {
+    int useful = Math.min(nodes, ClusterMembers.SHARDS_MAX);
+    long rate = Collections.min(accepted) / TimeUnit.MINUTES.toSeconds(1);
+    if (shards >= useful || rate < (long) BUSY_SHARD_RATE * shards) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "%d of %d nodes %s the queue at %d deliveries per second; to share this work, run \"mailraft shards --increase-to %d\""
+            .formatted(shards, nodes, shards == 1 ? "leads" : "lead", rate, useful));
   }
 }
