@@ -3,11 +3,14 @@
  * from the last byte of each message to its 250. It uses one thread and epoll, because the relay runs on the same machine and
  * needs the CPU. smtp-source can neither measure single messages nor use different recipient domains.
  *
- * client [-s SESSIONS] [-m MESSAGES] [-l BYTES] [-d DOMAINS] [-f FIRST] [-r RECIPIENTS] [-t TO] [-p] [-o FILE] PORT...
+ * client [-s SESSIONS] [-m MESSAGES] [-l BYTES] [-d DOMAINS] [-f FIRST] [-r RECIPIENTS] [-t TO] [-c FILE] [-T] [-p] [-o FILE] PORT...
  *   -m 0     runs until SIGTERM; each session completes its message
  *   -d N     recipients at N domains in turn, d0.example to d(N-1).example, the first message at domain FIRST modulo N
  *   -r N     recipients of each message with -d, 1 to 1000
  *   -t TO    recipient without -d
+ *   -c FILE  instead of -l: sends the messages of this file in turn. Each one ends with the final dot and a NUL. The client adds
+ *            To and Message-ID, and replaces the first ten characters # with the number of the message, counted from FIRST
+ *   -T       uses STARTTLS, without checking the certificate
  *   -p       MAIL, RCPT and DATA in one packet, if the server offers PIPELINING
  *   -o FILE  writes a line for each message: microseconds from the final dot to the 250
  * The ports are ports of 127.0.0.1; the sessions are distributed over them. The output is one line: messages, seconds, CPU
@@ -18,26 +21,35 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #define RECIPIENTS_MAX 1000
+#define CORPUS_MAX 10000
+#define NUMBER "##########"
 
-enum state { BANNER, EHLO, MAIL, RCPT, DATA, CONTENT, QUIT, ENDED };
-static const char *const NAMES[] = {"the banner", "EHLO", "MAIL", "RCPT", "DATA", "the content", "QUIT", "nothing"};
+enum state { BANNER, EHLO, STARTTLS, HANDSHAKE, MAIL, RCPT, DATA, CONTENT, QUIT, ENDED };
+static const char *const NAMES[] = {"the banner", "EHLO", "STARTTLS", "the TLS handshake", "MAIL", "RCPT", "DATA", "the content",
+                                    "QUIT", "nothing"};
 
 struct session {
   int fd, port, pipelining, in_bytes;
   int recipients;     /* RCPT commands without a reply. */
   long message;
   enum state state;
+  SSL *tls;
+  char *content;
+  long content_bytes;
   long to_send;       /* Bytes of content not yet written. */
   double dot;
   char in[8192];
@@ -48,6 +60,9 @@ static int size = 2048, pipeline, recipients = 1, running;
 static const char *recipient = "reader@dest.example";
 static char *content;
 static long content_bytes;
+static const char *corpus[CORPUS_MAX + 1]; /* Messages of -c, followed by the end of the last one. */
+static int corpus_messages;
+static SSL_CTX *context;
 static unsigned *samples;
 static volatile sig_atomic_t ending;
 
@@ -80,9 +95,40 @@ static void make_content(void) {
   content_bytes += sprintf(content + content_bytes, ".\r\n");
 }
 
-/* Commands are much smaller than the empty send buffer, so write() sends them completely. */
+static void read_corpus(const char *file) {
+  struct stat status;
+  int fd = open(file, O_RDONLY);
+  const char *at = fd < 0 || fstat(fd, &status) < 0 ? MAP_FAILED : mmap(NULL, status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+  if (at == MAP_FAILED) {
+    perror(file);
+    exit(1);
+  }
+  for (corpus[0] = at; at < corpus[0] + status.st_size && corpus_messages < CORPUS_MAX; corpus[++corpus_messages] = at) {
+    at += strlen(at) + 1;
+  }
+}
+
+/* Converts the result of SSL_read or SSL_write to that of read or write. */
+static ssize_t tls_result(struct session *s, int result) {
+  if (result > 0) {
+    return result;
+  }
+  int error = SSL_get_error(s->tls, result);
+  errno = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE ? EAGAIN : EPROTO;
+  return -1;
+}
+
+static ssize_t transmit(struct session *s, const char *data, size_t bytes) {
+  return s->tls ? tls_result(s, SSL_write(s->tls, data, bytes)) : write(s->fd, data, bytes);
+}
+
+static ssize_t receive(struct session *s, char *data, size_t bytes) {
+  return s->tls ? tls_result(s, SSL_read(s->tls, data, bytes)) : read(s->fd, data, bytes);
+}
+
+/* Commands are much smaller than the empty send buffer, so they are sent completely. */
 static void send_text(struct session *s, const char *text, size_t bytes) {
-  if (write(s->fd, text, bytes) != (ssize_t)bytes) {
+  if (transmit(s, text, bytes) != (ssize_t)bytes) {
     fail(s, "cannot write:", strerror(errno));
   }
 }
@@ -99,6 +145,44 @@ static int rcpt(struct session *s, char *text) {
   long number = first + s->message * recipients + recipients - s->recipients;
   return domains ? sprintf(text, "RCPT TO:<reader@d%ld.example>\r\n", number % domains)
                  : sprintf(text, "RCPT TO:<%s>\r\n", recipient);
+}
+
+static void choose_content(struct session *s) {
+  if (!corpus_messages) {
+    s->content = content;
+    s->content_bytes = content_bytes;
+    return;
+  }
+  long number = first + s->message;
+  const char *const *message = &corpus[number % corpus_messages];
+  long bytes = message[1] - message[0] - 1;
+  char digits[24], *mark;
+  if (!(s->content = realloc(s->content, bytes + 512))) {
+    fail(s, "out of memory", "");
+  }
+  s->content_bytes = domains ? sprintf(s->content, "To: <reader@d%ld.example>\r\n", number % domains)
+                             : sprintf(s->content, "To: <%s>\r\n", recipient);
+  s->content_bytes += sprintf(s->content + s->content_bytes, "Message-ID: <%ld.%d@client.example>\r\n", number, getpid());
+  memcpy(s->content + s->content_bytes, *message, bytes);
+  s->content_bytes += bytes;
+  if ((mark = memmem(s->content, s->content_bytes, NUMBER, strlen(NUMBER)))) {
+    sprintf(digits, "%010ld", number);
+    memcpy(mark, digits, strlen(NUMBER));
+  }
+}
+
+static void greet(struct session *s) {
+  s->state = EHLO;
+  send_text(s, "EHLO client.example\r\n", 21);
+}
+
+/* The messages of a client's handshake fit into the empty send buffer, so it only waits for input. */
+static void continue_handshake(struct session *s) {
+  if (tls_result(s, SSL_connect(s->tls)) > 0) {
+    greet(s);
+  } else if (errno != EAGAIN) {
+    fail(s, "the handshake failed", "");
+  }
 }
 
 static void next_message(struct session *s) {
@@ -126,7 +210,7 @@ static void next_message(struct session *s) {
 static void send_content(int poller, struct session *s) {
   while (s->to_send > 0) {
     s->dot = now();
-    ssize_t sent = write(s->fd, content + content_bytes - s->to_send, s->to_send);
+    ssize_t sent = transmit(s, s->content + s->content_bytes - s->to_send, s->to_send);
     if (sent < 0) {
       if (errno != EAGAIN) {
         fail(s, "cannot write:", strerror(errno));
@@ -152,19 +236,29 @@ static void record(double seconds) {
 
 /* Handles a complete reply. line is its last line, terminated by 0. */
 static void reply(int poller, struct session *s, const char *line, int offers_pipelining) {
-  static const char EXPECTED[] = {'2', '2', '2', '2', '3', '2', '2'};
+  static const char EXPECTED[] = {'2', '2', '2', 0, '2', '2', '3', '2', '2'};
   char text[256];
   if (line[0] != EXPECTED[s->state]) {
     fail(s, "got:", line);
   }
   switch (s->state) {
     case BANNER:
-      s->state = EHLO;
-      send_text(s, "EHLO client.example\r\n", 21);
+      greet(s);
       break;
     case EHLO:
+      if (context && !s->tls) {
+        s->state = STARTTLS;
+        send_text(s, "STARTTLS\r\n", 10);
+        break;
+      }
       s->pipelining = pipeline && offers_pipelining;
       next_message(s);
+      break;
+    case STARTTLS:
+      s->state = HANDSHAKE;
+      s->tls = SSL_new(context);
+      SSL_set_fd(s->tls, s->fd);
+      continue_handshake(s);
       break;
     case MAIL:
       s->state = RCPT;
@@ -183,7 +277,8 @@ static void reply(int poller, struct session *s, const char *line, int offers_pi
       break;
     case DATA:
       s->state = CONTENT;
-      s->to_send = content_bytes;
+      choose_content(s);
+      s->to_send = s->content_bytes;
       send_content(poller, s);
       break;
     case CONTENT:
@@ -198,7 +293,11 @@ static void reply(int poller, struct session *s, const char *line, int offers_pi
 }
 
 static void readable(int poller, struct session *s) {
-  ssize_t got = read(s->fd, s->in + s->in_bytes, sizeof s->in - s->in_bytes - 1);
+  if (s->state == HANDSHAKE) {
+    continue_handshake(s);
+    return;
+  }
+  ssize_t got = receive(s, s->in + s->in_bytes, sizeof s->in - s->in_bytes - 1);
   char *line = s->in, *newline;
   int offers = 0;
   if (got <= 0) {
@@ -246,7 +345,7 @@ int main(int count, char **arguments) {
   struct epoll_event events[256];
   struct rusage used;
   double start;
-  while ((option = getopt(count, arguments, "s:m:l:d:f:r:t:po:")) != -1) {
+  while ((option = getopt(count, arguments, "s:m:l:d:f:r:t:c:Tpo:")) != -1) {
     switch (option) {
       case 's': sessions = atoi(optarg); break;
       case 'm': messages = atol(optarg); break;
@@ -255,6 +354,8 @@ int main(int count, char **arguments) {
       case 'f': first = atol(optarg); break;
       case 'r': recipients = atoi(optarg); break;
       case 't': recipient = optarg; break;
+      case 'c': read_corpus(optarg); break;
+      case 'T': context = SSL_CTX_new(TLS_client_method()); break;
       case 'p': pipeline = 1; break;
       case 'o': file = optarg; break;
       default: return 2;

@@ -1,5 +1,6 @@
 """Common functions of the benchmarks: control groups with CPU time and memory, an SMTP sink that counts messages, CPU time of
 other processes, free ports, a file system for the queues, and nodes. Linux with cgroup 1 or 2; needs root."""
+import contextlib
 import json
 import os
 import random
@@ -15,6 +16,7 @@ import threading
 import time
 import urllib.request
 from pathlib import Path
+from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parent.parent
 SINK = '/usr/sbin/smtp-sink'
@@ -25,6 +27,7 @@ TICKS_PER_SECOND = os.sysconf('SC_CLK_TCK')
 UNMOUNT_SECONDS_MAX = 20
 CGROUP_1 = Path('/sys/fs/cgroup/cpuacct')
 CGROUP_2 = Path('/sys/fs/cgroup')
+UNUSED_PORTS = random.sample(range(20000, 32000), 12000)
 
 
 def prepare():
@@ -44,9 +47,9 @@ def prepare():
 
 
 def free_port():
-    """Returns a free port of 127.0.0.1 below the range for outgoing connections."""
-    for _ in range(1000):
-        port = random.randrange(20000, 32000)
+    """Returns a free port of 127.0.0.1 below the range for outgoing connections, and never the same one twice."""
+    while UNUSED_PORTS:
+        port = UNUSED_PORTS.pop()
         with socket.socket() as probe:
             try:
                 probe.bind(('127.0.0.1', port))
@@ -271,6 +274,11 @@ class Image:
             raise
         self.mount.chmod(0o755)
 
+    def written_bytes(self):
+        """Writes all dirty pages, and returns the bytes that the device has received so far."""
+        subprocess.run(['sync', '-f', self.mount], check=True)
+        return int(Path(f'/sys/block/{Path(self.loop).name}/stat').read_text().split()[6]) * 512
+
     def remove(self):
         """Unmounts and removes the file system. If a process still uses it, this happens when the process exits."""
         def unmounted():
@@ -286,13 +294,14 @@ class Image:
         self.file.unlink()
 
 
-def client(place):
-    """Compiles client.c into the directory, and returns the path of the program."""
+def compiled(name, place):
+    """Compiles the program NAME.c into the directory, and returns the path of the program."""
     compiler = shutil.which('cc') or shutil.which('gcc')
     if not compiler:
         raise RuntimeError('no C compiler found: install the package gcc')
-    program = Path(place) / 'client'
-    subprocess.run([compiler, '-O2', '-o', program, ROOT / 'bench' / 'client.c'], check=True)
+    program = Path(place) / name
+    if subprocess.run([compiler, '-O2', '-o', program, ROOT / 'bench' / f'{name}.c', '-lssl', '-lcrypto']).returncode != 0:
+        raise RuntimeError(f'cannot compile {name}.c: install the package libssl-dev')
     return program
 
 
@@ -332,10 +341,10 @@ class Nodes:
     ports of SMTP, HTTP and the admin API."""
 
     def __init__(self, count, directory, sink_port, java_options='', shards=1, settings='', zones='', connections=50, build=ROOT, dkim_key=None, tls=False,
-                 smtp=''):
+                 smtp='', replicas=None):
         """settings: additional sections of every mailraft.yaml; zones: additional zones, as YAML; connections: connection limit
         of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs;
-        smtp: additional settings of the SMTP listener."""
+        smtp: additional settings of the SMTP listener; replicas: nodes that store each shard, if not the default."""
         self.directory = Path(directory)
         self.program = Path(build) / 'mailraft'
         self.java_options = java_options
@@ -346,14 +355,18 @@ class Nodes:
         self.http = [free_port() for _ in range(count)]
         self.admin = [free_port() for _ in range(count)]
         peers = ', '.join(f'n{n + 1}: "127.0.0.1:{port}"' for n, port in enumerate(self.raft))
-        self.tls = certificate(self.directory) if tls else ''
+        self.tls = certificate(self.directory).setting if tls else ''
+        secrets_key = self.directory / 'secrets.key'
         try:
+            self.directory.mkdir(parents=True, exist_ok=True)
+            secrets_key.touch(0o600)
+            secrets_key.write_text(os.urandom(32).hex())
             for n in range(count):
                 home = self.directory / f'n{n + 1}'
-                home.mkdir(parents=True)
+                home.mkdir()
                 (home / 'mailraft.yaml').write_text(f'''\
-node: {{ id: n{n + 1}, dataDir: "{home / 'data'}", addresses: [127.0.0.1] }}
-cluster: {{ name: bench, shards: {shards}, peers: {{ {peers} }}, {self.tls} }}
+node: {{ id: n{n + 1}, dataDir: "{home / 'data'}", addresses: [127.0.0.1], secretsKeyFile: "{secrets_key}" }}
+cluster: {{ name: bench, shards: {shards}, peers: {{ {peers} }}, {f'replicas: {replicas}, ' if replicas else ''}{self.tls} }}
 smtp: {{ listen: "127.0.0.1:{self.ports[n]}", hostname: n{n + 1}.example, {smtp} }}
 http: {{ listen: "127.0.0.1:{self.http[n]}" }}
 admin: {{ listen: "127.0.0.1:{self.admin[n]}" }}
@@ -361,16 +374,14 @@ zones:
   default: {{ connections: {connections}, host: 127.0.0.1, port: {sink_port} }}
   {zones}
 {settings}''')
-                if dkim_key:
-                    keys = home / 'keys'
-                    keys.mkdir()
-                    shutil.copy(dkim_key, keys / f'{SENDER_DOMAIN}.bench.pem')
                 self.processes.append(None)
                 self.start(n)
             for n in range(count):
                 self.wait_ready(n)
             if dkim_key:
-                wait_until(lambda: 'signing' in self.tool(0, 'dkim', 'list', SENDER_DOMAIN), 60, 'the DKIM key is imported')
+                # The command fails until all nodes have reported their secrets key.
+                wait_until(lambda: self.tool(0, 'dkim', 'import', SENDER_DOMAIN, 'bench', dkim_key, statuses=(0, 1)), 30,
+                           'the DKIM key is imported', 1)
         except BaseException:
             self.stop()
             raise
@@ -445,6 +456,26 @@ zones:
         found = self.open_deliveries()
         return found['deferred'] if found['queued'] + found['claimed'] == 0 else None
 
+    def peer_bytes(self):
+        """Returns the bytes that the nodes have sent to each other over the connections that are open now."""
+        ports = ' or '.join(f'sport = :{port} or dport = :{port}' for port in self.raft)
+        sockets = subprocess.run(['ss', '-tinH', f'( {ports} )'], check=True, capture_output=True, text=True).stdout
+        return sum(map(int, re.findall(r'bytes_sent:(\d+)', sockets)))
+
+    def resident_kib(self):
+        """Returns the largest resident memory of a node, including the pages that it shares with the others."""
+        return max(int(re.search(r'VmRSS:\s*(\d+)', Path(f'/proc/{process.pid}/status').read_text()).group(1))
+                   for process in self.processes)
+
+    def seconds_without_compilers(self):
+        """Returns the CPU time of each node, without that of its JIT compiler threads."""
+        def compilers(pid):
+            for task in Path(f'/proc/{pid}/task').iterdir():
+                with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+                    if re.match('C[12] Comp', (task / 'comm').read_text()):
+                        yield int((task / 'schedstat').read_text().split()[0]) / 1e9
+        return [process_seconds(process.pid) - sum(compilers(process.pid)) for process in self.processes]
+
     def stop(self):
         running = [process for process in self.processes if process is not None]
         try:
@@ -461,8 +492,20 @@ zones:
             shutil.rmtree(self.directory, ignore_errors=True)
 
 
+class Certificate(NamedTuple):
+    """PEM files of a certificate for 127.0.0.1."""
+    file: str
+    key: str
+    authority: str
+
+    @property
+    def setting(self):
+        """Returns the setting for TLS between nodes."""
+        return f'tls: {{ certificate: "{self.file}", key: "{self.key}", authority: "{self.authority}" }}'
+
+
 def certificate(directory):
-    """Creates an authority and a certificate for the nodes of a cluster. Returns the setting of the nodes."""
+    """Creates an authority and a certificate in the directory."""
     directory.mkdir(parents=True, exist_ok=True)
     authority, node = directory / 'authority', directory / 'node'
 
@@ -472,7 +515,7 @@ def certificate(directory):
     openssl('req', '-x509', *key, '-subj', '/CN=bench', '-days', 2, '-keyout', f'{authority}.key', '-out', f'{authority}.crt')
     openssl('req', '-x509', *key, '-subj', '/CN=node', '-days', 2, '-CA', f'{authority}.crt', '-CAkey', f'{authority}.key',
             '-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:FALSE', '-keyout', f'{node}.key', '-out', f'{node}.crt')
-    return f'tls: {{ certificate: "{node}.crt", key: "{node}.key", authority: "{authority}.crt" }}'
+    return Certificate(f'{node}.crt', f'{node}.key', f'{authority}.crt')
 
 
 def dkim_key(directory):

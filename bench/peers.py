@@ -1,4 +1,5 @@
 """Other relays for comparison. Each has its own directory and control group, and sends all mail to the sink."""
+import json
 import os
 import re
 import shutil
@@ -14,12 +15,21 @@ NPM = 'npm'
 NPM_BEFORE = '2026-01-01'
 
 
+def npm_install(directory, *packages, path=None):
+    """Installs packages of npm in the directory. path: directory with another node and npm."""
+    environment = dict(os.environ, PATH=f'{path}:{os.environ["PATH"]}') if path else None
+    done = subprocess.run([NPM, 'install', '--prefix', directory, '--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts',
+                           '--omit=dev', '--omit=optional', *packages], env=environment, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise RuntimeError(f'npm cannot install {" ".join(packages)}: {done.stderr[-500:]}')
+
+
 class Postfix:
     """Postfix with its own configuration directory. It sends all mail to the sink."""
 
-    def __init__(self, directory, sink_port, more='', dkim_key=None, transports=()):
+    def __init__(self, directory, sink_port, more='', dkim_key=None, transports=(), certificate=None):
         """more: additional lines of main.cf; dkim_key: private key with which opendkim signs all mail; transports: names
-        of additional SMTP clients in master.cf."""
+        of additional SMTP clients in master.cf; certificate: enables STARTTLS on both sides."""
         self.directory = Path(directory)
         self.ports = [measuring.free_port()]
         self.etc = self.directory / 'etc'
@@ -28,6 +38,10 @@ class Postfix:
         try:
             if dkim_key:
                 more += self._begin_opendkim(dkim_key)
+            if certificate:
+                more += (f'smtpd_tls_security_level=may\nsmtpd_tls_chain_files={certificate.key},{certificate.file}\n'
+                         'smtp_tls_security_level=may\nsmtp_tls_session_cache_database=btree:${data_directory}/smtp_scache\n'
+                         'smtp_tls_connection_reuse=yes\n')
             self._begin(sink_port, more, transports)
         except BaseException:
             self.stop()
@@ -79,8 +93,6 @@ mynetworks=127.0.0.0/8
 relayhost=[127.0.0.1]:{sink_port}
 smtpd_relay_restrictions=permit_mynetworks,reject
 smtpd_client_connection_count_limit=0
-smtpd_tls_security_level=none
-smtp_tls_security_level=none
 smtp_connection_cache_on_demand=yes
 default_destination_concurrency_limit=50
 initial_destination_concurrency=20
@@ -104,6 +116,7 @@ queue_minfree=0
         self._tool('postconf', '-MX', 'smtp/inet')
         service = f'127.0.0.1:{self.ports[0]}/inet'
         self._tool('postconf', '-M', f'{service}=127.0.0.1:{self.ports[0]} inet n - n - - smtpd')
+        self._tool('postconf', '-M', 'tlsproxy/unix=tlsproxy unix - - n - 0 tlsproxy')
         for name in transports:
             self._tool('postconf', '-M', f'{name}/unix={name} unix - - n - - smtp')
         self._tool('postfix', 'start', in_group=True)
@@ -147,17 +160,14 @@ exports.hook_get_mx = (next, mail, domain) => next(OK, { priority: 0, exchange: 
 
     @staticmethod
     def install(directory):
-        """Installs Haraka, unless it is installed. Returns the reason if this is not possible, else None."""
-        if (Path(directory) / 'node_modules' / 'Haraka').exists():
-            return None
-        if not shutil.which(NODE) or not shutil.which(NPM):
-            return 'node and npm are not installed'
-        Path(directory).mkdir(parents=True, exist_ok=True)
-        done = subprocess.run([NPM, 'install', '--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts', '--omit=dev',
-                               '--omit=optional', f'--before={NPM_BEFORE}', 'Haraka'], cwd=directory, capture_output=True, text=True)
-        return None if done.returncode == 0 else f'npm cannot install Haraka: {done.stderr[-500:]}'
+        """Installs Haraka, unless it is installed."""
+        if not (directory / 'node_modules' / 'haraka-plugin-dkim').exists():
+            if not shutil.which(NODE) or not shutil.which(NPM):
+                raise RuntimeError('Haraka needs node and npm')
+            npm_install(directory, f'--before={NPM_BEFORE}', 'Haraka', 'haraka-plugin-dkim')
 
-    def __init__(self, installed, directory, sink_port):
+    def __init__(self, installed, directory, sink_port, dkim_key=None, certificate=None):
+        """dkim_key: private key that signs all mail; certificate: enables STARTTLS on both sides."""
         self.directory = Path(directory)
         package = Path(installed) / 'node_modules' / 'Haraka'
         config = self.directory / 'config'
@@ -169,12 +179,20 @@ exports.hook_get_mx = (next, mail, domain) => next(OK, { priority: 0, exchange: 
         shutil.copy(package / 'config' / 'outbound.bounce_message', config)
         (self.directory / 'plugins' / 'bench.js').write_text(self.PLUGIN.replace('SINK', str(sink_port)))
         for name, text in {
-                'plugins': 'bench',
+                'plugins': '\n'.join(['bench', *(['tls'] if certificate else []), *(['dkim'] if dkim_key else [])]),
+                'dkim.ini': f'[sign]\nenabled=true\nselector=bench\ndomain={measuring.SENDER_DOMAIN}\n[verify]\nenabled=false',
                 'smtp.ini': f'listen=127.0.0.1:{self.ports[0]}\nnodes=2\ninactivity_timeout=300',
-                'outbound.ini': 'concurrency_max=100\nenable_tls=false\nlocal_mx_ok=true\ntemp_fail_intervals=5m,10m*3,1h*10',
+                'outbound.ini': f'concurrency_max=100\nenable_tls={"true" if certificate else "false"}\nlocal_mx_ok=true\n'
+                                'temp_fail_intervals=5m,10m*3,1h*10',
                 'connection.ini': re.sub(r'(?m)^bytes=.*', 'bytes=2147483647', (package / 'config' / 'connection.ini').read_text()),
                 'log.ini': 'level=notice', 'queue_dir': str(queue), 'me': 'haraka.example'}.items():
             (config / name).write_text(text + '\n')
+        (self.directory / 'node_modules').symlink_to(package.parent)
+        if dkim_key:
+            shutil.copy(dkim_key, config / 'dkim.private.key')
+        if certificate:
+            shutil.copy(certificate.file, config / 'tls_cert.pem')
+            shutil.copy(certificate.key, config / 'tls_key.pem')
         (self.directory / 'package.json').write_text('{"name":"bench","version":"1.0.0"}')
         self.process = None
         self.group = measuring.Group('haraka')
@@ -198,3 +216,62 @@ exports.hook_get_mx = (next, mail, domain) => next(OK, { priority: 0, exchange: 
             measuring.end([self.process] if self.process else [])
             self.group.remove()
             shutil.rmtree(self.directory, ignore_errors=True)
+
+
+class ZoneMta:
+    """ZoneMTA from npm with its defaults for durability, and MongoDB and Redis from conda-forge, whose data is in the directory.
+    It signs all mail, and uses STARTTLS on both sides."""
+
+    PACKAGE = '@zone-eu/zone-mta'
+    VERSION = '3.11.0'
+    # Its packages name two versions of this one.
+    OVERRIDES = {'@zone-eu/wild-config': '1.7.6'}
+
+    @staticmethod
+    def install(directory):
+        """Installs ZoneMTA, its databases and a Node.js that is new enough, unless they are installed."""
+        if (directory / 'node_modules' / ZoneMta.PACKAGE).exists():
+            return
+        if not shutil.which('micromamba'):
+            raise RuntimeError('ZoneMTA needs micromamba, which installs MongoDB and Redis')
+        subprocess.run(['micromamba', 'create', '-q', '-y', '-p', directory / 'conda', '-c', 'conda-forge', 'mongodb', 'redis-server',
+                        'nodejs=22'], check=True)
+        (directory / 'package.json').write_text(json.dumps({'overrides': ZoneMta.OVERRIDES}))
+        npm_install(directory, f'{ZoneMta.PACKAGE}@{ZoneMta.VERSION}', path=directory / 'conda' / 'bin')
+
+    def __init__(self, installed, directory, sink_port, dkim_key, certificate):
+        self.directory = Path(directory)
+        self._programs = installed / 'conda' / 'bin'
+        (self.directory / 'mongodb').mkdir(parents=True)
+        self.ports = [measuring.free_port()]
+        mongodb, redis = measuring.free_port(), measuring.free_port()
+        settings = self.directory / 'zonemta.json'
+        settings.write_text(json.dumps({
+            'dbs': {'mongo': f'mongodb://127.0.0.1:{mongodb}/zone-mta', 'redis': {'port': redis}},
+            'smtpInterfaces': {'feeder': {'port': self.ports[0], 'starttls': True, 'key': certificate.key, 'cert': certificate.file}},
+            'api': {'port': measuring.free_port()}, 'queueServer': {'port': measuring.free_port()},
+            'dns': {'nameservers': ['127.0.0.1']}, 'mtaSts': {'enabled': False},
+            'plugins': {'core/dkim': {'enabled': 'sender', 'domain': measuring.SENDER_DOMAIN, 'selector': 'bench', 'path': str(dkim_key),
+                                      'signTransportDomain': False}},
+            'zones': {'default': {'host': '127.0.0.1', 'port': sink_port, 'processes': 2, 'connections': 25,
+                                  'connectionCache': {'ttl': 30, 'reuseCount': 1000}}}}))
+        self._processes = []
+        self.group = measuring.Group('zonemta')
+        try:
+            self._start(mongodb, self.directory, 'mongod', '--port', mongodb, '--dbpath', 'mongodb', '--nounixsocket')
+            self._start(redis, self.directory, 'redis-server', '--port', redis, '--bind', '127.0.0.1')
+            self._start(self.ports[0], installed / 'node_modules' / self.PACKAGE, 'node', 'app.js', f'--config={settings}')
+        except BaseException:
+            self.stop()
+            raise
+
+    def _start(self, port, directory, program, *arguments):
+        with (self.directory / f'{program}.log').open('wb') as log:
+            self._processes.append(subprocess.Popen([self._programs / program, *map(str, arguments)], cwd=directory,
+                                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=self.group.join))
+        measuring.wait_until(lambda: measuring.listens(port), 60, f'{program} is ready')
+
+    def stop(self):
+        measuring.end(self._processes)
+        self.group.remove()
+        shutil.rmtree(self.directory, ignore_errors=True)
