@@ -55,13 +55,26 @@ final class OriginalMessage {
 
   private boolean more() throws QueueException {
     while (position == chunk.length) {
-      chunk = content.next();
+      chunk = nextChunk();
       position = 0;
       if (chunk.length == 0) {
         return false;
       }
     }
     return true;
+  }
+
+  private byte[] nextChunk() throws QueueException {
+    try {
+      return content.next();
+    } catch (QueueException e) {
+      if (e.reason() == QueueException.Reason.INVALID) {
+        // The sender of notifications takes this reason for a race with another leader, and would
+        // repeat at once.
+        throw new IllegalStateException(e.getMessage(), e);
+      }
+      throw e;
+    }
   }
 
   /** Returns the header fields as they were stored, without the empty line. */
