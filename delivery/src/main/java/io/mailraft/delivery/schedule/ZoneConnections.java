@@ -1085,7 +1085,7 @@ final class ZoneConnections {
     int used = stopping ? 0 : useIdle(site, nowNanos);
     scheduler.update(site);
     openMore();
-    if (used == 0 && site.opening == 0 && !site.queued) {
+    if (used == 0 && site.taking() == 0 && !site.queued) {
       site.permitEntries().values().forEach(SendPermitQueue.Entry::pass);
     }
     scheduler.removeIfEmpty(site);
