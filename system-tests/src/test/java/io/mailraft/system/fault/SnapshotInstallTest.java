@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("long")
 class SnapshotInstallTest {
-  private static final long STATE_BYTES = Long.getLong("mailraft.stateBytes", 150_000_000);
+  private static final long STATE_BYTES = Long.getLong("mailraft.stateBytes", 190_000_000);
   private static final int BODY_BYTES_MAX = 200_000;
   private static final int HEAP_MIB = 128;
   private static final long JCMD_SECONDS_MAX = 20;

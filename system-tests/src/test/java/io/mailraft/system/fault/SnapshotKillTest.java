@@ -26,8 +26,8 @@ class SnapshotKillTest {
   private static final int ROUNDS = Integer.getInteger("mailraft.rounds", 2);
 
   /**
-   * About 27 MB in total. This fills the first log file of 16 MiB, so that it is purged although 64
-   * more entries are kept. The restarted node therefore needs a snapshot.
+   * About 22 MB after compression. This fills the first log file of 16 MiB, so that it is purged
+   * although 64 more entries are kept. The restarted node therefore needs a snapshot.
    */
   private static final int MESSAGES_PER_ROUND = 900;
 

@@ -11,6 +11,7 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.testkit.cluster.TestMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -75,13 +76,7 @@ class LargeHttpTest {
 
   private static byte[] raw() {
     String header = "From: sender@example.com\r\nSubject: large\r\n\r\n";
-    byte[] line = ("0123456789abcdef".repeat(4) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-    byte[] content = new byte[header.length() + RAW_BYTES / line.length * line.length];
-    System.arraycopy(header.getBytes(StandardCharsets.US_ASCII), 0, content, 0, header.length());
-    for (int at = header.length(); at < content.length; at += line.length) {
-      System.arraycopy(line, 0, content, at, line.length);
-    }
-    return content;
+    return TestMessage.randomContent(header, RAW_BYTES);
   }
 
   private static byte[] json(byte[] file) {

@@ -132,12 +132,7 @@ class LargeMessageTest {
    */
   private static TestMessage large(TestMessage pattern) {
     String header = "Subject: large\r\n" + TestMessage.ID_HEADER + ": " + pattern.id() + "\r\n\r\n";
-    byte[] line = ("0123456789abcdef".repeat(4) + "\r\n").getBytes(StandardCharsets.US_ASCII);
-    byte[] content = new byte[header.length() + LARGE_BYTES / line.length * line.length];
-    System.arraycopy(header.getBytes(StandardCharsets.US_ASCII), 0, content, 0, header.length());
-    for (int at = header.length(); at < content.length; at += line.length) {
-      System.arraycopy(line, 0, content, at, line.length);
-    }
+    byte[] content = TestMessage.randomContent(header, LARGE_BYTES);
     return TestMessage.withContent(pattern.id(), pattern.mailFrom(), pattern.recipients(), content);
   }
 

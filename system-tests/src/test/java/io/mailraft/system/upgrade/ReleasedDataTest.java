@@ -68,7 +68,7 @@ class ReleasedDataTest {
   /** One line for each open delivery: id of the message, recipient, SHA-256 of the body. */
   private static final String OPEN = "open.txt";
 
-  private static final int LARGE_LINES = 25_000;
+  private static final int LARGE_BYTES = 300_000;
   private static final int MESSAGES = 20;
 
   @TempDir private Path directory;
@@ -151,7 +151,12 @@ class ReleasedDataTest {
       run(node, "message", "hold", "--domain", "d4.example", "--reason", "test", "--yes");
       run(node, "resume", "--domain", "d4.example", "--reason", "test");
       // Larger than one record of the log.
-      submit(node, "large", LATER, "many equal lines\r\n".repeat(LARGE_LINES), open);
+      submit(
+          node,
+          "large",
+          LATER,
+          new String(TestMessage.randomContent("", LARGE_BYTES), StandardCharsets.US_ASCII),
+          open);
       submit(node, "first", open);
       awaitOpen(cluster, node, open.size());
       // The next start reads the first half from the database, and the second half from the log.

@@ -1,8 +1,10 @@
 package io.mailraft.testkit.cluster;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -69,6 +71,26 @@ public record TestMessage(
   public static TestMessage withContent(
       String id, String mailFrom, List<String> recipients, byte[] content) {
     return new TestMessage(id, mailFrom, recipients, content, sha256(content, bodyStart(content)));
+  }
+
+  /**
+   * Returns content with a body of about this size, which compression shrinks by only a quarter. No
+   * line starts with a dot.
+   *
+   * @param header header section with its empty line
+   */
+  public static byte[] randomContent(String header, int bodyBytes) {
+    Random random = new Random(bodyBytes);
+    byte[] line = new byte[48];
+    int lines = bodyBytes / 66; // 64 characters of base64, and CRLF.
+    ByteBuffer content =
+        ByteBuffer.allocate(header.length() + lines * 66)
+            .put(header.getBytes(StandardCharsets.US_ASCII));
+    while (content.hasRemaining()) {
+      random.nextBytes(line);
+      content.put(Base64.getEncoder().encode(line)).put((byte) '\r').put((byte) '\n');
+    }
+    return content.array();
   }
 
   /** Appends a random line with CRLF to a body. Some lines start with a dot. */
