@@ -41,7 +41,8 @@ class Postfix:
             if certificate:
                 more += (f'smtpd_tls_security_level=may\nsmtpd_tls_chain_files={certificate.key},{certificate.file}\n'
                          'smtp_tls_security_level=may\nsmtp_tls_session_cache_database=btree:${data_directory}/smtp_scache\n'
-                         'smtp_tls_connection_reuse=yes\n')
+                         # Postfix loses about one of 1,000 deliveries over reused TLS connections, and has to repeat it.
+                         'smtp_tls_connection_reuse=yes\nminimal_backoff_time=1s\nqueue_run_delay=1s\n')
             self._begin(sink_port, more, transports)
         except BaseException:
             self.stop()
@@ -261,6 +262,7 @@ class ZoneMta:
             self._start(mongodb, self.directory, 'mongod', '--port', mongodb, '--dbpath', 'mongodb', '--nounixsocket')
             self._start(redis, self.directory, 'redis-server', '--port', redis, '--bind', '127.0.0.1')
             self._start(self.ports[0], installed / 'node_modules' / self.PACKAGE, 'node', 'app.js', f'--config={settings}')
+            measuring.wait_until(lambda: measuring.answers(self.ports[0]), 60, 'ZoneMTA accepts mail', 1)
         except BaseException:
             self.stop()
             raise
