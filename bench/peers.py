@@ -184,7 +184,8 @@ exports.hook_get_mx = (next, mail, domain) => next(OK, { priority: 0, exchange: 
                 'dkim.ini': f'[sign]\nenabled=true\nselector=bench\ndomain={measuring.SENDER_DOMAIN}\n[verify]\nenabled=false',
                 'smtp.ini': f'listen=127.0.0.1:{self.ports[0]}\nnodes=2\ninactivity_timeout=300',
                 'outbound.ini': f'concurrency_max=100\nenable_tls={"true" if certificate else "false"}\nlocal_mx_ok=true\n'
-                                'temp_fail_intervals=5m,10m*3,1h*10',
+                                # Haraka, too, sometimes has to repeat a delivery over TLS.
+                                f'temp_fail_intervals={"1s" if certificate else "5m"},10m*3,1h*10',
                 'connection.ini': re.sub(r'(?m)^bytes=.*', 'bytes=2147483647', (package / 'config' / 'connection.ini').read_text()),
                 'log.ini': 'level=notice', 'queue_dir': str(queue), 'me': 'haraka.example'}.items():
             (config / name).write_text(text + '\n')

@@ -156,6 +156,8 @@ class Workload:
             spent = [now - then for now, then in zip(relay.seconds_without_compilers(), by_node)]
             result |= {'work': sum(spent) / messages * 1000, 'busiest': max(spent) / sum(spent) * 100,
                        'network': (relay.peer_bytes() - sent) / message_bytes, 'resident': relay.resident_kib() / 1024}
+        if after.deferrals:
+            result['deferred'] = (after.deferrals - before.deferrals) / messages * 1000
         if image:
             result['disk'] = (image.written_bytes() - written) / message_bytes
         return result
