@@ -104,7 +104,7 @@ public final class ClusterNotices {
       return Optional.empty();
     }
     return Optional.of(
-        "%d of %d nodes %s the queue at %d deliveries per second; to share this work, run \"mailraft shards --increase-to %d\""
-            .formatted(shards, nodes, shards == 1 ? "leads" : "lead", rate, useful));
+        "the queue accepts %d deliveries per second, and only %d of %d nodes can lead its shards; to spread this work, run \"mailraft shards --increase-to %d\""
+            .formatted(rate, shards, nodes, useful));
   }
 }

@@ -44,8 +44,8 @@ public final class AdminClient implements AutoCloseable {
   private static final Duration CLOSE_TIME_MAX = Duration.ofSeconds(1);
 
   /**
-   * Status of the transport if its two threads have not met within a second, as on an overloaded
-   * machine. It has not connected yet, so the node has not received the request.
+   * Error of the transport if one of its threads needs more than a second to start, as on an
+   * overloaded machine. It has not connected yet, so the node has not received the request.
    */
   private static final String SLOW_START = "Timed out waiting for second handshake thread";
 

@@ -366,7 +366,7 @@ final class ConnectionScheduler {
     return idle.contains(pooled);
   }
 
-  /** Called when an idle connection is told to take a message. */
+  /** Selects an idle connection for a waiting message. It counts until {@link #onReady}. */
   void activate(PooledConnection pooled) {
     endIdle(pooled);
     setActivated(pooled, true);

@@ -54,6 +54,17 @@ class PoolTest {
             .withListen(new InetSocketAddress(InetAddress.ofLiteral(address), port)));
   }
 
+  /** Returns a script under which each connection waits at its first final dot for the gate. */
+  private static SinkScript holdFirstTransactions(CountDownLatch waiting, CountDownLatch gate) {
+    return point -> {
+      if (point.stage() == SessionStage.DOT && point.transaction() == 1) {
+        waiting.countDown();
+        await(gate);
+      }
+      return SinkAction.PROCEED;
+    };
+  }
+
   private static String peer(Received message) {
     return message.peer().getAddress().getHostAddress();
   }
@@ -84,14 +95,7 @@ class PoolTest {
     int connections = 16;
     CountDownLatch gate = new CountDownLatch(1);
     CountDownLatch all = new CountDownLatch(connections);
-    SinkScript script =
-        point -> {
-          if (point.stage() == SessionStage.DOT && point.transaction() == 1) {
-            all.countDown();
-            await(gate);
-          }
-          return SinkAction.PROCEED;
-        };
+    SinkScript script = holdFirstTransactions(all, gate);
     try (SmtpSink sink = sink(script);
         Rig rig = Rig.to(sink.port()).connections(connections).pool(A + "*3", B).start()) {
       for (int i = 0; i < 60; i++) {
@@ -473,14 +477,7 @@ class PoolTest {
     int connections = 8;
     CountDownLatch gate = new CountDownLatch(1);
     CountDownLatch all = new CountDownLatch(connections);
-    SinkScript script =
-        point -> {
-          if (point.stage() == SessionStage.DOT && point.transaction() == 1) {
-            all.countDown();
-            await(gate);
-          }
-          return SinkAction.PROCEED;
-        };
+    SinkScript script = holdFirstTransactions(all, gate);
     try (SmtpSink sink = sink(script);
         Rig rig = Rig.to(sink.port()).connections(connections).idle(Rig.TIMEOUT).start()) {
       for (int i = 0; i < 40; i++) {

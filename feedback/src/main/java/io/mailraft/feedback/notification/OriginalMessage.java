@@ -69,8 +69,8 @@ final class OriginalMessage {
       return content.next();
     } catch (QueueException e) {
       if (e.reason() == QueueException.Reason.INVALID) {
-        // The sender of notifications takes this reason for a race with another leader, and would
-        // repeat at once.
+        // For NotificationSender, this reason means "already stored". It would repeat without a
+        // pause.
         throw new IllegalStateException(e.getMessage(), e);
       }
       throw e;

@@ -16,7 +16,7 @@ import java.util.Optional;
  *     checksum of its content
  */
 public record Chunk(ByteString bytes, boolean compressed) {
-  /** Largest content, in bytes. */
+  /** Largest content of a chunk, and so of a message in a single record, in bytes. */
   public static final int BYTES_MAX = 256 << 10;
 
   /** Smaller chunks would save less than a page of the disk. */

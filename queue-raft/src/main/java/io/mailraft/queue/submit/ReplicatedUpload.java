@@ -27,8 +27,6 @@ import java.util.concurrent.ExecutionException;
 
 /** Upload of a message to one shard. */
 final class ReplicatedUpload implements Upload {
-  /** Maximum size of a chunk, and of a message that is stored in a single record, in bytes. */
-  static final int CHUNK_BYTES = Chunk.BYTES_MAX;
 
   /** Maximum number of chunks in flight. */
   static final int IN_FLIGHT_MAX = 8;
@@ -98,7 +96,7 @@ final class ReplicatedUpload implements Upload {
   private void makeRoom() throws QueueException {
     if (buffer.length == 0) {
       allocateBuffer();
-    } else if (buffer.length < CHUNK_BYTES && memory.tryAllocate(pieces(buffer.length))) {
+    } else if (buffer.length < Chunk.BYTES_MAX && memory.tryAllocate(pieces(buffer.length))) {
       buffer = Arrays.copyOf(buffer, buffer.length * 2);
     } else {
       storeChunk();
@@ -116,8 +114,8 @@ final class ReplicatedUpload implements Upload {
       throw interrupted(e);
     }
     // A message with one chunk probably fills the next one, too, so it gets a full buffer at once.
-    boolean whole = chunks > 0 && memory.tryAllocate(pieces(CHUNK_BYTES - FIRST_BYTES));
-    buffer = new byte[whole ? CHUNK_BYTES : FIRST_BYTES];
+    boolean whole = chunks > 0 && memory.tryAllocate(pieces(Chunk.BYTES_MAX - FIRST_BYTES));
+    buffer = new byte[whole ? Chunk.BYTES_MAX : FIRST_BYTES];
     filled = 0;
   }
 

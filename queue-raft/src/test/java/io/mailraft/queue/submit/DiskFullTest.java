@@ -8,6 +8,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.FakeGroup;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.peer.DiskFullException;
@@ -106,7 +107,7 @@ class DiskFullTest {
             new UploadMemory(1 << 20),
             new DiskSpaceMonitor(directory, Long.MAX_VALUE),
             Duration.ofHours(1))) {
-      assertThatThrownBy(() -> upload.write(ByteBuffer.allocate(2 * ReplicatedUpload.CHUNK_BYTES)))
+      assertThatThrownBy(() -> upload.write(ByteBuffer.allocate(2 * Chunk.BYTES_MAX)))
           .isInstanceOfSatisfying(
               QueueException.class,
               e -> assertThat(e.reason()).isEqualTo(QueueException.Reason.DISK_FULL));

@@ -13,6 +13,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
 import io.mailraft.queue.Sink.Manner;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -39,7 +40,7 @@ class OneNodeQueueTest {
       Queue queue = cluster.startAll().queue("n1");
       Sink sink = cluster.sink("n1");
       Map<MessageId, byte[]> sent = new LinkedHashMap<>();
-      int chunk = ReplicatedUpload.CHUNK_BYTES;
+      int chunk = Chunk.BYTES_MAX;
       for (int bytes : new int[] {0, 1, 2048, chunk, chunk + 1, 5 * chunk, 6 * chunk + 17}) {
         sent.put(submit(queue, body(bytes), 1), body(bytes));
       }
@@ -78,7 +79,7 @@ class OneNodeQueueTest {
     try (QueueCluster cluster = new QueueCluster(directory, 1, 1)) {
       Queue before = cluster.startAll().queue("n1");
       Sink sink = cluster.sink("n1");
-      byte[] large = body(3 * ReplicatedUpload.CHUNK_BYTES);
+      byte[] large = body(3 * Chunk.BYTES_MAX);
       MessageId id = submit(before, large, 3);
       await("claims", () -> sink.held().size() == 3);
       try (Upload open = before.begin()) {
@@ -107,11 +108,11 @@ class OneNodeQueueTest {
       long rowsBefore = rows(queue);
       for (int chunks : new int[] {0, 1, 5}) {
         try (Upload closed = queue.begin()) {
-          closed.write(ByteBuffer.wrap(body(chunks * ReplicatedUpload.CHUNK_BYTES + 1)));
+          closed.write(ByteBuffer.wrap(body(chunks * Chunk.BYTES_MAX + 1)));
         }
         // Never closed, as after a crash of the node.
         Upload abandoned = queue.begin();
-        abandoned.write(ByteBuffer.wrap(body(chunks * ReplicatedUpload.CHUNK_BYTES + 1)));
+        abandoned.write(ByteBuffer.wrap(body(chunks * Chunk.BYTES_MAX + 1)));
         assertThat(queue.zones()).containsExactly(Map.entry(ZONE, new DeliveryCounts(0, 1, 0, 0)));
       }
       // The first check for expired mail may add a row. Uploads that are not deleted add at least
@@ -127,7 +128,7 @@ class OneNodeQueueTest {
       Queue queue = cluster.startAll().queue("n1");
       long rowsBefore = rows(queue);
       try (Upload slow = queue.begin()) {
-        slow.write(ByteBuffer.wrap(body(5 * ReplicatedUpload.CHUNK_BYTES + 1)));
+        slow.write(ByteBuffer.wrap(body(5 * Chunk.BYTES_MAX + 1)));
         await("collection of its chunks", () -> rows(queue) <= rowsBefore + 1);
         assertThatThrownBy(() -> slow.commit(Envelope.getDefaultInstance(), recipients(1)))
             .isInstanceOfSatisfying(

@@ -12,6 +12,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
 import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OperationRequest;
@@ -111,7 +112,7 @@ class RemoteShardTest {
   @Order(1)
   void i11_a_node_without_a_replica_accepts_and_delivers_unchanged_mail() throws Exception {
     cluster.sink("n3").manner(Manner.DELIVER);
-    for (int bytes : new int[] {0, 100, 3 * ReplicatedUpload.CHUNK_BYTES + 5}) {
+    for (int bytes : new int[] {0, 100, 3 * Chunk.BYTES_MAX + 5}) {
       MessageId id = submit(remote, ZONE_OF_N3, "mail", body(bytes), 2);
       await("delivery of " + id, () -> cluster.sink("n3").deliveredTimes(id, 1) == 1);
       await("delivery of " + id, () -> cluster.sink("n3").deliveredTimes(id, 2) == 1);
@@ -221,7 +222,7 @@ class RemoteShardTest {
   @Test
   @Order(5)
   void i6_reading_continues_with_another_replica_after_a_failure() throws Exception {
-    byte[] body = body(3 * ReplicatedUpload.CHUNK_BYTES);
+    byte[] body = body(3 * Chunk.BYTES_MAX);
     MessageId id = submit(remote, UNSERVED, "content", body, 1);
     for (Queue queue : List.of(local, cluster.queue("n2"), remote)) {
       await("message on each node", () -> queue.browser().message(id).isPresent());

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class RepeatedRequestTest {
-  private static final int LARGE = 2 * ReplicatedUpload.CHUNK_BYTES + 7;
+  private static final int LARGE = 2 * Chunk.BYTES_MAX + 7;
 
   @TempDir private Path directory;
 

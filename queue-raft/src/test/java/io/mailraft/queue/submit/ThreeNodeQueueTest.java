@@ -9,6 +9,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
 import io.mailraft.queue.claim.OutcomeJournal;
+import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
@@ -61,7 +62,7 @@ class ThreeNodeQueueTest {
       cluster.startAll();
       Map<MessageId, byte[]> sent = new LinkedHashMap<>();
       for (String node : cluster.running()) {
-        for (int bytes : new int[] {0, 100, 3 * ReplicatedUpload.CHUNK_BYTES + 5}) {
+        for (int bytes : new int[] {0, 100, 3 * Chunk.BYTES_MAX + 5}) {
           sent.put(submit(cluster.queue(node), body(bytes), 2), body(bytes));
         }
       }
@@ -164,7 +165,7 @@ class ThreeNodeQueueTest {
         List<Future<List<MessageId>>> all = new ArrayList<>();
         for (int client = 0; client < 8; client++) {
           Queue queue = cluster.queue(rest.get(client % 2));
-          int bytes = client == 0 ? 2 * ReplicatedUpload.CHUNK_BYTES : 500;
+          int bytes = client == 0 ? 2 * Chunk.BYTES_MAX : 500;
           all.add(
               clients.submit(
                   () -> {

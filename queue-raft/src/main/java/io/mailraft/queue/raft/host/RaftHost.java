@@ -789,14 +789,14 @@ public final class RaftHost implements AutoCloseable {
 
   /**
    * Notifies another node immediately that entries of a group are committed, instead of with the
-   * next entry or heartbeat. Does nothing if this node is not the leader of the group. Does not
-   * block.
+   * next entry or heartbeat. Does nothing if this node is not the leader of the group, or if
+   * records wait for the next entry. Does not block.
    *
    * @param index last committed index
    */
   public void notifyCommit(String node, String group, long index) {
     GroupReplica replica = replica(group);
-    // Otherwise the next entry reports the commit, and a heartbeat would double the calls.
+    // The next entry reports the commit, too. An additional heartbeat would double the calls.
     if (!replica.hasWaitingRecords()) {
       appenders.notifyCommit(replica.id(), RaftPeerId.valueOf(node), index);
     }
