@@ -140,7 +140,10 @@ public final class NotificationSender implements AutoCloseable {
   private boolean sendDue() {
     List<OpenNotification> due =
         notifications.due(ref -> failed.waits(ref, System.nanoTime()), PARALLEL);
-    boolean[] complete = {!due.isEmpty()};
+    if (due.isEmpty()) {
+      return false;
+    }
+    boolean[] complete = {true};
     try (ExecutorService writers =
         Executors.newFixedThreadPool(
             WRITERS_MAX, Thread.ofVirtual().name("notification-", 0).factory())) {

@@ -45,11 +45,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteGroup.class);
-  private static final Duration STATUS_INTERVAL = Duration.ofMillis(250);
+  private static final Duration STATUS_INTERVAL = Duration.ofMillis(300);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   /** Number of answers after which no election is expected any more: those of ten seconds. */
-  private static final int OUTDATED_ANSWERS_MAX = 40;
+  private static final int OUTDATED_ANSWERS_MAX = 33;
 
   private final String name;
   private final int shard;

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -189,7 +190,7 @@ final class ReplicaClient {
 
   private <T> Answer<T> call(Function<ReplicaService, CompletableFuture<T>> call, long endNanos)
       throws InterruptedException {
-    Throwable last = new IllegalStateException("no node has a replica");
+    Throwable last = null;
     while (true) {
       for (String node : order()) {
         long left = endNanos - System.nanoTime();
@@ -232,7 +233,8 @@ final class ReplicaClient {
     return order;
   }
 
-  private ReplicaUnavailableException unavailable(Throwable cause) {
+  private ReplicaUnavailableException unavailable(@Nullable Throwable last) {
+    Throwable cause = last == null ? new IllegalStateException("no node has a replica") : last;
     return new ReplicaUnavailableException(
         "no node with a replica of " + name + " answers: " + cause.getMessage(), cause);
   }

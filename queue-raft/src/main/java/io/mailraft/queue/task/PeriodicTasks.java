@@ -35,6 +35,9 @@ public final class PeriodicTasks implements AutoCloseable {
   /** Longest wait for interrupted tasks. Short, because it is a part of the stop of a node. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
+  /** Tasks on virtual threads start at multiples of this time, so that they share a wake-up. */
+  private static final long TICK_NANOS = Duration.ofMillis(100).toNanos();
+
   private final Thread.UncaughtExceptionHandler onError;
   private final Observer observer;
 
@@ -133,7 +136,8 @@ public final class PeriodicTasks implements AutoCloseable {
    *
    * @param name name in logs and metrics, like {@code certificate-renewal}; unique in a node
    * @param delay time before the first run
-   * @param interval time between the end of a run and the next run; positive
+   * @param interval time between the end of a run and the next run; positive. On a virtual thread,
+   *     an interval of 100 ms or more can be up to 50 ms shorter or longer
    */
   public synchronized void every(String name, Duration delay, Duration interval, Task task) {
     if (stopped) {
@@ -144,12 +148,17 @@ public final class PeriodicTasks implements AutoCloseable {
     if (sharedThread.isEmpty()) {
       threads.add(thread);
     }
-    RunningTask running = new RunningTask(name, task);
+    RunningTask running = new RunningTask(name, task, interval, thread);
     names.add(name);
     observer.onStart(name, running::sinceSuccess);
-    var _ =
-        thread.scheduleWithFixedDelay(
-            running, delay.toNanos(), interval.toNanos(), TimeUnit.NANOSECONDS);
+    running.schedule(delay.toNanos());
+  }
+
+  /** Returns the delay that ends at the tick which is nearest to the end of the interval. */
+  static long delayToTick(long nowNanos, long intervalNanos) {
+    long excess =
+        Math.floorMod(nowNanos + intervalNanos + TICK_NANOS / 2, TICK_NANOS) - TICK_NANOS / 2;
+    return intervalNanos < TICK_NANOS ? intervalNanos : intervalNanos - excess;
   }
 
   /** Ends all tasks, also those of groups, and interrupts the running ones. Does not wait. */
@@ -194,15 +203,27 @@ public final class PeriodicTasks implements AutoCloseable {
   private final class RunningTask implements Runnable {
     private final String name;
     private final Task task;
+    private final long intervalNanos;
+    private final ScheduledExecutorService thread;
     private volatile long successNanos = System.nanoTime();
     private long nextLogNanos = System.nanoTime();
     private long failures;
     private boolean isFailureLogged;
     private boolean isBugLogged;
 
-    RunningTask(String name, Task task) {
+    RunningTask(String name, Task task, Duration interval, ScheduledExecutorService thread) {
       this.name = name;
       this.task = task;
+      this.intervalNanos = interval.toNanos();
+      this.thread = thread;
+    }
+
+    void schedule(long delayNanos) {
+      synchronized (PeriodicTasks.this) {
+        if (!stopped) {
+          var _ = thread.schedule(this, delayNanos, TimeUnit.NANOSECONDS);
+        }
+      }
     }
 
     Duration sinceSuccess() {
@@ -222,6 +243,12 @@ public final class PeriodicTasks implements AutoCloseable {
         onError.uncaughtException(Thread.currentThread(), e);
         throw e;
       }
+      // Platform threads share no wake-up. Also, the test writes to the disk must not keep in step
+      // with the samples that measure them.
+      schedule(
+          Thread.currentThread().isVirtual()
+              ? delayToTick(System.nanoTime(), intervalNanos)
+              : intervalNanos);
     }
 
     private void onSuccess() {

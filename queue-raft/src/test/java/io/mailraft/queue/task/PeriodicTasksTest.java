@@ -24,6 +24,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Failures, threads and the end of periodic tasks. */
@@ -171,6 +173,13 @@ final class PeriodicTasksTest {
 
   private Duration sinceSuccess(String task) {
     return Objects.requireNonNull(observed.get(task)).get();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1003,200,197", "1049,100,51", "1050,100,150", "-1003,1000,1003", "1003,99,99"})
+  void a_run_begins_at_the_nearest_multiple_of_100_ms(long now, long interval, long delay) {
+    assertThat(PeriodicTasks.delayToTick(now * 1_000_000, interval * 1_000_000))
+        .isEqualTo(delay * 1_000_000);
   }
 
   @Test
