@@ -4,6 +4,7 @@ import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.mail.header.MailLibrary;
 import io.mailraft.queue.raft.member.RemovedNodeException;
+import io.mailraft.queue.store.StoreException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -69,7 +70,7 @@ public final class Main {
     } catch (ConfigException | RemovedNodeException e) {
       err.println(e.getMessage());
       return LocalCommand.CONFIG;
-    } catch (IOException e) {
+    } catch (IOException | StoreException e) {
       LOG.debug("command failed", e);
       err.println("mailraft: " + FailureText.of(e));
       return LocalCommand.IO_ERROR;

@@ -40,7 +40,7 @@ final class NativeLibraries {
         }
         Files.delete(directory);
       }
-    } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
+    } catch (IOException | RuntimeException | LinkageError e) {
       throw new StoreException(
           "cannot load the native libraries of RocksDB and Zstandard from "
               + System.getProperty("java.io.tmpdir")

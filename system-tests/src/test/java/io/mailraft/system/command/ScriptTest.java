@@ -140,6 +140,22 @@ class ScriptTest {
   }
 
   @Test
+  void a_node_that_cannot_unpack_its_native_libraries_exits_with_advice() throws Exception {
+    Path settings =
+        Files.writeString(
+            directory.resolve("mailraft.yaml"),
+            "node: { dataDir: " + directory.resolve("data") + " }");
+    CommandResult result =
+        script(
+            Map.of("MAILRAFT_JAVA_OPTS", "-Djava.io.tmpdir=/proc"),
+            "start",
+            "-c",
+            settings.toString());
+    assertThat(result.err()).contains("-Djava.io.tmpdir=DIR").doesNotContain("Exception in thread");
+    assertThat(result.code()).isEqualTo(74);
+  }
+
+  @Test
   void the_error_for_a_missing_build_says_that_building_is_disabled() throws Exception {
     Path copy = Files.createDirectory(directory.resolve("copy of it")).resolve("mailraft");
     Files.copy(SCRIPT, copy, StandardCopyOption.COPY_ATTRIBUTES);
