@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Notices to operators about the cluster, for example that a node must be upgraded. */
 public final class ClusterNotices {
-  /** Deliveries per second for each shard from which its leader needs about half a core. */
-  private static final int BUSY_SHARD_RATE = 200;
+  /** Deliveries per second that keep the apply thread of a shard busy for a third of the time. */
+  private static final int BUSY_SHARD_RATE = 1000;
 
   private static final int BUSY_MINUTES = 2;
 

@@ -7,13 +7,13 @@ import org.junit.jupiter.api.Test;
 
 /** Recommendation of more shards. */
 class ClusterNoticesTest {
-  private static final List<Long> BUSY = List.of(15_000L, 18_000L);
+  private static final List<Long> BUSY = List.of(75_000L, 90_000L);
 
   @Test
   void a_busy_leader_should_share_its_work() {
     assertThat(ClusterNotices.moreShards(3, 1, BUSY))
         .hasValue(
-            "the queue accepts 250 deliveries per second, and only 1 of 3 nodes can lead its shards; to spread this work, run \"mailraft shards --increase-to 3\"");
+            "the queue accepts 1250 deliveries per second, and only 1 of 3 nodes can lead its shards; to spread this work, run \"mailraft shards --increase-to 3\"");
     assertThat(ClusterNotices.moreShards(20, 1, BUSY))
         .get()
         .asString()
