@@ -35,7 +35,7 @@ public final class PeriodicTasks implements AutoCloseable {
   /** Longest wait for interrupted tasks. Short, because it is a part of the stop of a node. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
-  /** Tasks on virtual threads start at multiples of this time, so that they share a wake-up. */
+  /** Tasks start at multiples of this time, so that one wake-up serves many of them. */
   private static final long TICK_NANOS = Duration.ofMillis(100).toNanos();
 
   private final Thread.UncaughtExceptionHandler onError;
@@ -136,8 +136,8 @@ public final class PeriodicTasks implements AutoCloseable {
    *
    * @param name name in logs and metrics, like {@code certificate-renewal}; unique in a node
    * @param delay time before the first run
-   * @param interval time between the end of a run and the next run; positive. On a virtual thread,
-   *     an interval of 100 ms or more can be up to 50 ms shorter or longer
+   * @param interval time between the end of a run and the next run; positive. An interval of 100 ms
+   *     or more can be up to 50 ms shorter or longer
    */
   public synchronized void every(String name, Duration delay, Duration interval, Task task) {
     if (stopped) {
@@ -152,6 +152,14 @@ public final class PeriodicTasks implements AutoCloseable {
     names.add(name);
     observer.onStart(name, running::sinceSuccess);
     running.schedule(delay.toNanos());
+  }
+
+  /**
+   * A task that has a platform thread for itself gains nothing from ticks. The test writes to the
+   * disk rely on this: they must not keep in step with the samples that measure them.
+   */
+  private synchronized boolean sharesWakeUps() {
+    return Thread.currentThread().isVirtual() || names.size() > 1;
   }
 
   /** Returns the delay that ends at the tick which is nearest to the end of the interval. */
@@ -243,12 +251,7 @@ public final class PeriodicTasks implements AutoCloseable {
         onError.uncaughtException(Thread.currentThread(), e);
         throw e;
       }
-      // Platform threads share no wake-up. Also, the test writes to the disk must not keep in step
-      // with the samples that measure them.
-      schedule(
-          Thread.currentThread().isVirtual()
-              ? delayToTick(System.nanoTime(), intervalNanos)
-              : intervalNanos);
+      schedule(sharesWakeUps() ? delayToTick(System.nanoTime(), intervalNanos) : intervalNanos);
     }
 
     private void onSuccess() {
