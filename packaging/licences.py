@@ -11,7 +11,7 @@ def licence(entry):
 
 with open(sys.argv[1], encoding="utf-8") as file:
     components = json.load(file)["components"]
-print("Libraries in this package. Their jars contain copyright notices and the texts of the licences.\n")
+print("Libraries in this package. sbom.json has links to their sources and to the texts of the licences.\n")
 for component in sorted(components, key=lambda each: each["name"]):
     if component.get("group") != "io.mailraft":
         names = ", ".join(licence(entry) for entry in component.get("licenses", [])) or "see the jar"
