@@ -1,4 +1,4 @@
-"""Real mail for the benchmarks: unique messages of 55 KB on average, with subjects and tags, to many domains, signed with DKIM, and
+"""Real mail for the benchmarks: unique messages of 57 KB on average, with subjects and tags, to many domains, signed with DKIM, and
 with TLS on all connections."""
 import base64
 import itertools
