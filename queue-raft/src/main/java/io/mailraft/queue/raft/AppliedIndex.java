@@ -15,6 +15,10 @@ public final class AppliedIndex {
   private final NavigableMap<Long, List<CompletableFuture<AppliedPosition>>> waiters =
       new TreeMap<>();
   private AppliedPosition applied = AppliedPosition.START;
+
+  /** Position of the last call of {@link #completeWaiters}. */
+  private AppliedPosition announced = AppliedPosition.START;
+
   private @Nullable Throwable endReason;
 
   /** Returns the last applied position. */
@@ -32,12 +36,16 @@ public final class AppliedIndex {
     }
   }
 
-  /** Completes the futures whose index is applied. */
+  /**
+   * Completes the futures whose index is applied. Until this call, new ones wait, too: the state in
+   * memory may still lack the entry.
+   */
   public void completeWaiters() {
     List<CompletableFuture<AppliedPosition>> completed = new ArrayList<>();
     AppliedPosition at;
     synchronized (this) {
       at = applied;
+      announced = at;
       NavigableMap<Long, List<CompletableFuture<AppliedPosition>>> due =
           waiters.headMap(at.index(), true);
       due.values().forEach(completed::addAll);
@@ -51,8 +59,8 @@ public final class AppliedIndex {
    * its timeout is over, it is removed.
    */
   public synchronized CompletableFuture<AppliedPosition> await(long index) {
-    if (index <= applied.index()) {
-      return CompletableFuture.completedFuture(applied);
+    if (index <= announced.index()) {
+      return CompletableFuture.completedFuture(announced);
     }
     if (endReason != null) {
       return CompletableFuture.failedFuture(endReason);

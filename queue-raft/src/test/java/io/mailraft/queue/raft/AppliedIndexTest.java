@@ -21,4 +21,15 @@ class AppliedIndexTest {
     assertThat(waiter).isCompletedWithValue(new AppliedPosition(1, 3, 0));
     assertThat(appliedIndex.waiting()).isZero();
   }
+
+  @Test
+  void a_new_waiter_does_not_overtake_the_other_effects_of_its_entry() {
+    AppliedIndex appliedIndex = new AppliedIndex();
+    appliedIndex.advance(new AppliedPosition(1, 3, 0));
+    CompletableFuture<AppliedPosition> waiter = appliedIndex.await(3);
+    assertThat(waiter).isNotDone();
+    appliedIndex.completeWaiters();
+    assertThat(waiter).isCompleted();
+    assertThat(appliedIndex.await(3)).isCompleted();
+  }
 }
