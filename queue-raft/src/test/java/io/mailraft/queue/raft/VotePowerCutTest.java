@@ -113,7 +113,10 @@ class VotePowerCutTest {
       run("python3", "-c", SHUTDOWN, disk.toString());
       run("umount", disk.toString());
       mounted = false;
-      run("mount", "-o", "loop", image.toString(), disk.toString());
+      // A copy, because a mount namespace of another test can keep the failed file system alive.
+      Path copy = directory.resolve("copy" + disks + ".img");
+      run("cp", "--sparse=always", image.toString(), copy.toString());
+      run("mount", "-o", "loop", copy.toString(), disk.toString());
       mounted = true;
       return VoteFile.read(file);
     } finally {
