@@ -23,26 +23,27 @@ class MembershipChangesTest {
   void a_node_joins_drains_is_reinstalled_and_is_removed() throws Exception {
     int unusedPort = FreePorts.free(1).getFirst();
     try (LocalCluster cluster =
-        LocalCluster.create(LocalCluster.Options.of(1, unusedPort).withAdditionalNodes(1))) {
+        LocalCluster.create(LocalCluster.Options.of(2, unusedPort).withAdditionalNodes(1))) {
       cluster.startAll(TIMEOUT);
       MembershipChanges changes =
           new MembershipChanges(
               cluster,
               new OutcomeLedger(new DisruptionLog()),
-              new NodeBuilds(NodeLauncher.script(), Optional.empty(), List.of("n1")),
+              new NodeBuilds(NodeLauncher.script(), Optional.empty(), List.of("n1", "n2")),
               TIMEOUT,
               System.err::println);
-      NodeProcess second = cluster.node("n2");
+      // The drain of one of two nodes would fail, because that node cannot be stopped.
+      NodeProcess third = cluster.node("n3");
       for (FaultKind fault : List.of(FaultKind.JOIN, FaultKind.DRAIN, FaultKind.REINSTALL)) {
-        changes.begin(fault, second);
+        changes.begin(fault, third);
         assertThat(changes.complete()).as(fault.label()).isEmpty();
-        assertThat(cluster.nodes()).hasSize(2);
-        cluster.awaitReady(second, TIMEOUT);
+        assertThat(cluster.nodes()).hasSize(3);
+        cluster.awaitReady(third, TIMEOUT);
       }
-      changes.begin(FaultKind.REMOVE, second);
+      changes.begin(FaultKind.REMOVE, third);
       assertThat(changes.complete()).isEmpty();
-      assertThat(cluster.nodes()).hasSize(1);
-      assertThat(second.isAlive()).isFalse();
+      assertThat(cluster.nodes()).hasSize(2);
+      assertThat(third.isAlive()).isFalse();
     }
   }
 }

@@ -182,7 +182,7 @@ class OperatorCommandsTest {
           () ->
               run.why(claimed)
                   .matches(
-                      "(?s).*: claimed\n  claimed: by n[1-3], lease [0-9]+, for .*"
+                      "(?s).*: claimed\n  claimed: in progress on node n[1-3], for .*"
                           + "\n  n[1-3]: final dot: .* to 127\\.0\\.0\\.1 .*, for .*"));
       CommandResult held = run.command("message", "hold", claimed, "--reason", "too late");
       assertThat(held.status()).isEqualTo(1);

@@ -152,7 +152,7 @@ class ThrottledClusterTest {
       Await.until(
           ClusterRun.TIMEOUT,
           "the node names the throttle",
-          () -> run.why(run.lastId).contains("by slow.example (1/minute, burst 1, per cluster)"));
+          () -> run.why(run.lastId).contains("limited to 1/minute by the entry slow.example"));
       List<Long> times = run.sends.getOrDefault("slow.example", List.of());
       assertThat(times).isNotEmpty().hasSizeLessThan(queued / 100);
       assertThat(ZoneRun.excess(times, 1.0 / 60, 1)).isLessThanOrEqualTo(0);

@@ -291,7 +291,7 @@ class ZoneLimitsTest {
     Await.until(
         ClusterRun.TIMEOUT,
         "the throttle is named",
-        () -> run.why(id).contains("by mx:*.big.example (5/second, burst 10, per cluster)"));
+        () -> run.why(id).contains("limited to 5/second by the entry mx:*.big.example"));
     awaitArrived(mx, "free.example", 50);
     List<Long> times = new ArrayList<>();
     for (int n = 0; n < 3; n++) {

@@ -333,7 +333,7 @@ class ZoneSourcesTest {
     Await.until(
         ClusterRun.TIMEOUT,
         "the daily limit of the warm-up is reached",
-        () -> run.why(waiting).contains("by warmup:127.0.0.18: 3 of today's 3 sends allocated"));
+        () -> run.why(waiting).contains("warm-up of 127.0.0.18: 3 of today's 3 sends are used"));
     assertThat(sink.arrived("cold.example")).isBetween(2, 3);
   }
 

@@ -67,8 +67,9 @@ class LostShardTest {
       System.err.println("mail flows after " + Duration.ofNanos(System.nanoTime() - killed));
       Await.until(
           ClusterRun.TIMEOUT,
-          "top names the shard",
-          () -> CommandResult.of(node, "top", "--once").text().contains("Mail in shard-0 waits"));
+          "top shows the problem",
+          () ->
+              CommandResult.of(node, "top", "--once").text().contains("A part of the queue waits"));
       int number = 5;
       for (String name : List.of("n1", "n4", "n5")) {
         cluster.awaitReady(cluster.node(name), ClusterRun.TIMEOUT);

@@ -319,7 +319,7 @@ class SickDiskTest {
 
   private static StatusResponse status(ClusterRun run, NodeProcess node) {
     try {
-      return run.cluster.status(node);
+      return run.cluster.status(node, TIMEOUT);
     } catch (UnreachableException e) {
       throw new AssertionError(node.id() + " does not answer", e);
     }

@@ -394,9 +394,14 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Returns the status of the cluster as this node reports it. */
   public StatusResponse status(NodeProcess node) throws UnreachableException {
+    return status(node, CALL_TIME_MAX);
+  }
+
+  /** Like {@link #status(NodeProcess)}, for a node that must answer even on a busy machine. */
+  public StatusResponse status(NodeProcess node, Duration timeout) throws UnreachableException {
     try (AdminClient client = node.adminClient()) {
       return client.call(
-          ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), CALL_TIME_MAX);
+          ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), timeout);
     } catch (AdminRefusedException e) {
       throw new IllegalStateException(node.id() + " has rejected a valid request", e);
     }
