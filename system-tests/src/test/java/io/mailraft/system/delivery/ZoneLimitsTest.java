@@ -18,11 +18,11 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -277,6 +277,15 @@ class ZoneLimitsTest {
   void a_throttle_of_an_mx_host_applies_to_all_domains_of_the_site() throws Exception {
     assumeTrue(externalAddress().isPresent(), "this machine has only loopback addresses");
     RecordingSink mx = sink("mx");
+    // A throttle limits the starts of transactions. Their ends can be closer together.
+    List<Long> times = new CopyOnWriteArrayList<>();
+    mx.script(
+        point -> {
+          if (point.stage() == SessionStage.RCPT && !point.argument().endsWith("@free.example")) {
+            times.add(System.nanoTime());
+          }
+          return SinkAction.PROCEED;
+        });
     for (int n = 0; n < 3; n++) {
       dns.mx("d" + n + ".example", 10, "mx" + n + ".big.example");
       dns.address("mx" + n + ".big.example", externalAddress().orElseThrow());
@@ -293,10 +302,8 @@ class ZoneLimitsTest {
         "the throttle is named",
         () -> run.why(id).contains("limited to 5/second by the entry mx:*.big.example"));
     awaitArrived(mx, "free.example", 50);
-    List<Long> times = new ArrayList<>();
     for (int n = 0; n < 3; n++) {
       awaitArrived(mx, "d" + n + ".example", 15);
-      mx.arrivals("d" + n + ".example").forEach(arrival -> times.add(arrival.atNanos()));
     }
     // One counter applies to three sites.
     assertThat(times).hasSize(45);

@@ -165,9 +165,13 @@ class ZoneSourcesTest {
     // The other addresses of n3 are in pools.
     assertThat(sink.sources("node.example")).containsOnlyKeys("127.0.0.19");
     NodeProcess node = run.cluster.nodes().getFirst();
-    assertThat(
-            run.command(node, "message", "list", "--state", "delivered", "--source", "n3").text())
-        .contains(run.lastId);
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the delivery is listed with its source",
+        () ->
+            run.command(node, "message", "list", "--state", "delivered", "--source", "n3")
+                .text()
+                .contains(run.lastId));
   }
 
   @Test
