@@ -38,6 +38,8 @@ final class ShardAdditionTest {
       cluster.start("n3");
       cluster.awaitShards(3);
       int messages = submitToAllShards(cluster);
+      // Otherwise n2 could lose outcomes with its journal, and cause duplicates.
+      cluster.awaitEmpty();
       cluster.stop("n2");
       QueueSettings emptied = cluster.settings("n2");
       assertThat(Rejoin.moveAside(emptied)).isPresent();

@@ -293,7 +293,7 @@ class ZoneLimitsTest {
     dns.mx("free.example", 10, "mx.small.example");
     dns.address("mx.small.example", externalAddress().orElseThrow());
     for (int n = 0; n < 3; n++) {
-      run.queue("d" + n + ".example", 15, zone("mx"));
+      run.queue("d" + n + ".example", 50, zone("mx"));
     }
     String id = run.lastId;
     run.queue("free.example", 50, zone("mx"));
@@ -303,10 +303,10 @@ class ZoneLimitsTest {
         () -> run.why(id).contains("limited to 5/second by the entry mx:*.big.example"));
     awaitArrived(mx, "free.example", 50);
     for (int n = 0; n < 3; n++) {
-      awaitArrived(mx, "d" + n + ".example", 15);
+      awaitArrived(mx, "d" + n + ".example", 50);
     }
     // One counter applies to three sites.
-    assertThat(times).hasSize(45);
+    assertThat(times).hasSize(150);
     assertThat(ZoneRun.excess(times, 5, 10)).isLessThanOrEqualTo(0);
   }
 }
