@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.SyscallFault;
@@ -71,10 +72,15 @@ class DiskFaultTest {
           run.deliveryLedger.awaitAccepted(before + 20, ClusterRun.TIMEOUT);
           try (SyscallFault fault =
               SyscallFault.failing(target.pid(), round.syscall(), "EIO", round.nth())) {
-            run.deliveryLedger.pathFault(target.id());
+            // The system call can fail at any time, and the stop after it can take many seconds.
+            Await.until(
+                ClusterRun.TIMEOUT,
+                "the node has stopped",
+                () -> {
+                  run.deliveryLedger.pathFault(target.id());
+                  return !target.isAlive();
+                });
             int exit = target.awaitExit(ClusterRun.TIMEOUT);
-            // The system call can fail long after the fault was set, and the node stops after that.
-            run.deliveryLedger.pathFault(target.id());
             System.err.println(
                 round + ": " + target.id() + " exited with " + exit + ", " + fault.injected());
             assertThat(exit).as("%s: exit status for a disk error", round).isEqualTo(74);
