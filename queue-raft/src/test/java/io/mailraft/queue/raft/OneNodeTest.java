@@ -2,11 +2,13 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.store.AppliedPosition;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -60,6 +62,39 @@ class OneNodeTest {
     assertThat(group.leader()).contains("n1");
     assertThat(group.awaitApplied(result.index()).get(60, TimeUnit.SECONDS).index())
         .isGreaterThanOrEqualTo(result.index());
+  }
+
+  @Test
+  void a_stop_ends_although_its_thread_is_paused_for_seconds() throws Exception {
+    cluster.leader();
+    CompletableFuture<Boolean> applying = new CompletableFuture<>();
+    CompletableFuture<Boolean> rejected = new CompletableFuture<>();
+    cluster
+        .stateMachine("n1")
+        .reject(
+            _ -> {
+              applying.complete(true);
+              return rejected.join();
+            });
+    // The stop fails the proposal, so this callback pauses it. An event loop of Netty ends 2 s
+    // after its shutdown.
+    CompletableFuture<Thread> paused =
+        cluster
+            .group("n1")
+            .propose(TestCluster.token(7))
+            .handle(
+                (_, _) -> {
+                  var _ = rejected.completeOnTimeout(false, 4, TimeUnit.SECONDS).join();
+                  return Thread.currentThread();
+                });
+    applying.get(60, TimeUnit.SECONDS);
+
+    assertTimeoutPreemptively(
+        Duration.ofSeconds(60),
+        () -> {
+          cluster.stop("n1");
+          assertThat(paused).isCompletedWithValue(Thread.currentThread());
+        });
   }
 
   @Test

@@ -993,7 +993,7 @@ public final class RaftHost implements AutoCloseable {
     }
     closed = true;
     Thread registering = registrationThread;
-    connections.close();
+    connections.disconnect();
     if (registering != null) {
       registering.interrupt();
     }
@@ -1007,6 +1007,7 @@ public final class RaftHost implements AutoCloseable {
         LOG.warn("Raft server shutdown failed", e);
       }
     }
+    connections.close();
     saveCommittedIndexes();
     replicas.values().forEach(GroupReplica::close);
     memory.close();

@@ -81,6 +81,7 @@ public final class RaftPortConnections implements AutoCloseable {
   private final AtomicInteger unauthenticatedCalls = new AtomicInteger();
   private final AtomicLong sessionContexts = new AtomicLong();
   private volatile Optional<OpenSslServerSessionContext> sessions = Optional.empty();
+  private volatile Optional<Channel> listener = Optional.empty();
 
   /**
    * @param key fingerprint of the caller's key; empty before its first call, and without an issued
@@ -115,6 +116,12 @@ public final class RaftPortConnections implements AutoCloseable {
         .pipeline()
         .addFirst(
             new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelActive(ChannelHandlerContext context) {
+                listener = Optional.of(context.channel());
+                context.fireChannelActive();
+              }
+
               @Override
               public void channelRead(ChannelHandlerContext context, Object accepted) {
                 if (inHeap.get() - members.size() >= IN_HEAP_MAX) {
@@ -317,6 +324,18 @@ public final class RaftPortConnections implements AutoCloseable {
     unauthenticated.onAuthenticated(caller);
   }
 
+  /**
+   * Closes the port and all its connections. Does not block. The server would wait for callers that
+   * do not read.
+   */
+  public void disconnect() {
+    listener.ifPresent(
+        port -> {
+          var _ = port.close().addListener(_ -> open.values().forEach(each -> each.close().run()));
+        });
+  }
+
+  /** Ends the threads. The server must have terminated: without them, it never does. */
   @Override
   public void close() {
     var _ = acceptor.shutdownGracefully();

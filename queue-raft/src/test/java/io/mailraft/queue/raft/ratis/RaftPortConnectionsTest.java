@@ -118,6 +118,23 @@ class RaftPortConnectionsTest {
     }
   }
 
+  @Test
+  void disconnect_closes_the_connections_of_members_too() throws Exception {
+    try (RaftPortConnections connections = new RaftPortConnections(1)) {
+      Server server = start(connections);
+      try (Socket member = new Socket(InetAddress.ofLiteral("127.0.0.1"), server.getPort())) {
+        assertThat(member.getInputStream().read()).isNotNegative();
+        connections.onAuthenticated(member.getLocalSocketAddress());
+
+        connections.disconnect();
+
+        assertThat(readToEnd(member)).isNegative();
+      } finally {
+        server.shutdownNow().awaitTermination();
+      }
+    }
+  }
+
   private static Server start(RaftPortConnections connections) throws IOException {
     InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0);
     return connections.configure(NettyServerBuilder.forAddress(address)).build().start();
