@@ -21,6 +21,7 @@ import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.NodeNetwork;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
@@ -150,6 +151,7 @@ class CutLinkTest {
                 .toString())
         .contains("between " + ends.getFirst() + " and " + ends.getLast());
 
+    long pauses = pauses(middle);
     List<Long> terms = terms(middle);
     assertMailFlows(name + ", settled", System.nanoTime());
     for (NodeProcess node : run.cluster.nodes()) {
@@ -162,7 +164,18 @@ class CutLinkTest {
         status ->
             sickNodes(status).isEmpty()
                 && status.getNodesList().stream().allMatch(NodeStatus::getLive));
-    assertThat(terms(middle)).as("terms after the transfer").isEqualTo(terms);
+    List<Long> termsAfter = terms(middle);
+    // On a busy machine, a pause of the leader can outlast the election timeout.
+    if (pauses(middle) == pauses) {
+      assertThat(termsAfter).as("terms after the transfer").isEqualTo(terms);
+    }
+  }
+
+  /** Returns how often Ratis has reported that the whole process was paused. */
+  private long pauses(String node) throws IOException {
+    return Files.readAllLines(run.cluster.node(node).errorLog()).stream()
+        .filter(line -> line.contains("Detected pause in JVM"))
+        .count();
   }
 
   /** Checks that each node accepts mail, and that all mail arrives. */
