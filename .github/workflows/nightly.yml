@@ -10,4 +10,4 @@ jobs:
     uses: ./.github/workflows/run.yml
     with:
       command: .ci/run long
-      timeout-minutes: 240
+      timeout-minutes: 360
