@@ -193,9 +193,13 @@ final class Receivers implements AutoCloseable {
     if (message.kind() == MailKind.THROTTLED) {
       throttle.onSend(state.replyNanos, state.attemptNanos);
     }
-    return message.kind() == MailKind.EXPIRING
-        ? SinkAction.reply("450 4.2.1 Mailbox temporarily unavailable")
-        : SinkAction.PROCEED;
+    return switch (message.kind()) {
+      case EXPIRING -> SinkAction.reply("450 4.2.1 Mailbox temporarily unavailable");
+      // Sends the pipelined replies now. A node opens further connections only after the reply to
+      // MAIL, and needs them for the deliveries that it takes over.
+      case LINGERING -> SinkAction.trickle("250 2.1.5 Ok", Duration.ZERO);
+      default -> SinkAction.PROCEED;
+    };
   }
 
   private static void linger(MailRecord message) {
