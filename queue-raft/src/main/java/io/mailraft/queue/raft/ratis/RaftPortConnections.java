@@ -325,8 +325,8 @@ public final class RaftPortConnections implements AutoCloseable {
   }
 
   /**
-   * Closes the port and all its connections. Does not block. The server would wait for callers that
-   * do not read.
+   * Closes the port and all its connections, without blocking. Call this method before the shutdown
+   * of the gRPC server, so that a caller that does not read cannot delay the shutdown.
    */
   public void disconnect() {
     listener.ifPresent(
@@ -335,7 +335,7 @@ public final class RaftPortConnections implements AutoCloseable {
         });
   }
 
-  /** Ends the threads. The server must have terminated: without them, it never does. */
+  /** Stops the event loops. The gRPC server needs them to terminate, so shut it down first. */
   @Override
   public void close() {
     var _ = acceptor.shutdownGracefully();
