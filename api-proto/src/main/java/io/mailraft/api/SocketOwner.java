@@ -25,6 +25,12 @@ public final class SocketOwner {
   /** Column of a table with the user. */
   private static final int USER = 7;
 
+  /**
+   * A table is not a snapshot. The kernel writes it page by page, and resumes at a position in a
+   * hash bucket. If an earlier socket of that bucket has closed in the meantime, a line is skipped.
+   */
+  private static final int MAX_READS = 8;
+
   private static final byte[] MAPPED_PREFIX = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
   private SocketOwner() {}
@@ -42,6 +48,15 @@ public final class SocketOwner {
    * @return empty if the kernel lists no such connection: it is closed, or not on this machine
    */
   public static Optional<Integer> of(InetSocketAddress here, InetSocketAddress there)
+      throws IOException {
+    Optional<Integer> owner = Optional.empty();
+    for (int read = 0; read < MAX_READS && owner.isEmpty(); read++) {
+      owner = search(here, there);
+    }
+    return owner;
+  }
+
+  private static Optional<Integer> search(InetSocketAddress here, InetSocketAddress there)
       throws IOException {
     for (Path table : TABLES) {
       boolean six = table.endsWith("tcp6");
