@@ -129,9 +129,12 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
       // When the frozen node resumes, its claims belong to other nodes. It is also disconnected.
       // Otherwise it would learn that its claims were returned and the content was deleted before
       // it continues.
+      // The bug shows only if the node has claims that it has not begun when it is frozen. On a
+      // busy machine, one round can miss that moment.
       case IGNORE_LEASE ->
           new BugScenario(
               isolated(
+                  3,
                   FaultInjection.ofSink(FaultKind.SINK_SLOW, SLOW_MILLIS),
                   FaultInjection.ofFollowers(FaultKind.CUT, 0, 1, DISCONNECT_MILLIS)
                       .after(CLAIMED_MILLIS),
@@ -141,7 +144,7 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
       // Other nodes repeat the deliveries whose outcome was dropped.
       case DROP_OUTCOME ->
           new BugScenario(
-              isolated(FaultInjection.ofFollowers(FaultKind.KILL, 0, 1, PAST_LEASE_MILLIS)),
+              isolated(1, FaultInjection.ofFollowers(FaultKind.KILL, 0, 1, PAST_LEASE_MILLIS)),
               Check.DUPLICATED);
       case CORRUPT_BODY -> new BugScenario(busySink(1), Check.ALTERED);
       case LOSE_DEFERRED -> new BugScenario(busySink(1), Check.LOST);
@@ -206,11 +209,11 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
    * Returns a plan with long pauses before and after the faults, so that no other disruption can
    * explain a duplicate.
    */
-  private static FaultPlan isolated(FaultInjection... faults) {
-    return new FaultPlan(
-        List.of(
-            new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of(faults)),
-            new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of())));
+  private static FaultPlan isolated(int times, FaultInjection... faults) {
+    FaultPlan.Round round = new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of(faults));
+    List<FaultPlan.Round> rounds = new ArrayList<>(Collections.nCopies(times, round));
+    rounds.add(new FaultPlan.Round(LONG_PAUSE_MILLIS, List.of()));
+    return new FaultPlan(rounds);
   }
 
   /** Returns a plan in which only the sink is busy at times, for bugs that need only mail. */
