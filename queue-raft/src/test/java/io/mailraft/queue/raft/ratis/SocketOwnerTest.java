@@ -5,13 +5,20 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.SocketOwner;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +64,70 @@ class SocketOwnerTest {
       }
     } finally {
       other.destroyForcibly().waitFor();
+    }
+  }
+
+  /** The network namespace has so few hash buckets that the sockets share them. */
+  @Test
+  @Tag("long")
+  void a_connection_is_found_while_others_close() throws Exception {
+    String buckets = "/proc/sys/net/ipv4/tcp_child_ehash_entries";
+    assumeTrue(SocketOwner.self() == 0, "needs root");
+    assumeTrue(Files.isWritable(Path.of(buckets)), "needs tcp_child_ehash_entries of Linux 6.1");
+    List<String> command = new ArrayList<>();
+    for (String step : List.of("echo 128 >" + buckets, "ip link set lo up")) {
+      command.addAll(List.of("unshare", "--net", "sh", "-c", step + " && exec \"$@\"", "sh"));
+    }
+    command.addAll(
+        List.of(
+            ProcessHandle.current().info().command().orElseThrow(),
+            "-Xint", // A slow reader leaves more time between two pages of the table.
+            "-cp",
+            System.getProperty("java.class.path"),
+            LookupsDuringChurn.class.getName()));
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    try {
+      assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .endsWith("missed 0\n");
+    } finally {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  /** Program that looks up open connections while it opens and resets others. */
+  static final class LookupsDuringChurn {
+    static void main() throws Exception {
+      try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        List<Socket> open = connect(server, 100);
+        FutureTask<Integer> lookups =
+            new FutureTask<>(
+                () -> {
+                  int missed = 0;
+                  for (int i = 0; i < 5_000; i++) {
+                    missed += owner(open.get(i % open.size())).isEmpty() ? 1 : 0;
+                  }
+                  return missed;
+                });
+        Thread.ofPlatform().daemon().start(lookups);
+        while (!lookups.isDone()) {
+          for (Socket socket : connect(server, 100)) {
+            socket.close();
+          }
+        }
+        IO.println("missed " + lookups.get());
+      }
+    }
+
+    /** Returns both ends of new connections. They leave the table as soon as they are closed. */
+    private static List<Socket> connect(ServerSocket server, int count) throws IOException {
+      List<Socket> ends = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
+        Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
+        client.setSoLinger(true, 0);
+        ends.add(client);
+        ends.add(server.accept());
+      }
+      return ends;
     }
   }
 
