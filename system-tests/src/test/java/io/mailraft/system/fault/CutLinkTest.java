@@ -139,6 +139,7 @@ class CutLinkTest {
     fault.inject();
     assertMailFlows(name, System.nanoTime());
     awaitOnAllNodes(middle + " leads all groups", status -> leaders(status).equals(Set.of(middle)));
+    long pauses = pauses(middle);
     Await.until(
         ClusterRun.TIMEOUT,
         "both ends report the link",
@@ -151,7 +152,6 @@ class CutLinkTest {
                 .toString())
         .contains("between " + ends.getFirst() + " and " + ends.getLast());
 
-    long pauses = pauses(middle);
     List<Long> terms = terms(middle);
     assertMailFlows(name + ", settled", System.nanoTime());
     for (NodeProcess node : run.cluster.nodes()) {
@@ -166,7 +166,9 @@ class CutLinkTest {
                 && status.getNodesList().stream().allMatch(NodeStatus::getLive));
     List<Long> termsAfter = terms(middle);
     // On a busy machine, a pause of the leader can outlast the election timeout.
-    if (pauses(middle) == pauses) {
+    if (!termsAfter.equals(terms) && pauses(middle) > pauses) {
+      System.err.println(name + ": a pause of the leader may explain the terms " + termsAfter);
+    } else {
       assertThat(termsAfter).as("terms after the transfer").isEqualTo(terms);
     }
   }
