@@ -10,6 +10,7 @@ import io.mailraft.config.LoadedConfig;
 import io.mailraft.node.Node;
 import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.rig.SigningNode;
+import io.mailraft.testkit.ExternalAddress;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.PeerCertificate;
 import io.mailraft.testkit.SmtpSink;
@@ -17,9 +18,7 @@ import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.NetworkInterface;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,11 +111,7 @@ class ClientsWithoutAccountTest {
         assertThat(status(LOOPBACK, http, request, "X-Forwarded-For: 192.0.2.7")).isEqualTo(403);
         assertThat(status(LOOPBACK, http, request, "Forwarded: for=192.0.2.7")).isEqualTo(403);
       }
-      Optional<InetAddress> beyond =
-          NetworkInterface.networkInterfaces()
-              .flatMap(NetworkInterface::inetAddresses)
-              .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
-              .findFirst();
+      Optional<InetAddress> beyond = ExternalAddress.find();
       assumeTrue(beyond.isPresent(), "this machine has no address beyond loopback");
       assertThat(status(beyond.get(), http, READ)).isEqualTo(403);
       assertThat(status(beyond.get(), http, SEND)).isEqualTo(403);
