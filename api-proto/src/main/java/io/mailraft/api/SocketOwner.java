@@ -26,8 +26,8 @@ public final class SocketOwner {
   private static final int USER = 7;
 
   /**
-   * A table is not a snapshot. The kernel writes it page by page, and resumes at a position in a
-   * hash bucket. If an earlier socket of that bucket has closed in the meantime, a line is skipped.
+   * Number of reads before a connection counts as unknown. The kernel returns a table page by page,
+   * and can skip a line if another socket closes between two pages.
    */
   private static final int MAX_READS = 8;
 

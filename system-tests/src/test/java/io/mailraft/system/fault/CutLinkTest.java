@@ -167,7 +167,7 @@ class CutLinkTest {
     List<Long> termsAfter = terms(middle);
     // On a busy machine, a pause of the leader can outlast the election timeout.
     if (!termsAfter.equals(terms) && pauses(middle) > pauses) {
-      System.err.println(name + ": a pause of the leader may explain the terms " + termsAfter);
+      System.err.println(name + ": election ignored, because the leader's JVM was paused");
     } else {
       assertThat(termsAfter).as("terms after the transfer").isEqualTo(terms);
     }

@@ -129,8 +129,8 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
       // When the frozen node resumes, its claims belong to other nodes. It is also disconnected.
       // Otherwise it would learn that its claims were returned and the content was deleted before
       // it continues.
-      // The bug shows only if the node has claims that it has not begun when it is frozen. On a
-      // busy machine, one round can miss that moment.
+      // The bug causes duplicates only if the frozen node has claims that are not yet being sent.
+      // The round is repeated, because a late freeze on a busy machine can miss such claims.
       case IGNORE_LEASE ->
           new BugScenario(
               isolated(
