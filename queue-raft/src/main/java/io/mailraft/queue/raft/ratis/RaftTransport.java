@@ -41,7 +41,7 @@ public final class RaftTransport implements RpcType {
     return new GrpcFactory(parameters) {
       @Override
       public GrpcServices newRaftServerRpc(RaftServer server) {
-        return super.newRaftServerRpc(OverlappingAppends.delayedBy(server));
+        return super.newRaftServerRpc(FollowerAppends.corrected(server));
       }
 
       @Override

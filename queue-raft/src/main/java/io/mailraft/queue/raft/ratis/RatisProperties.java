@@ -117,6 +117,7 @@ public final class RatisProperties {
           RaftServerConfigKeys.Log.ASYNC_FLUSH_ENABLED_KEY, "false",
           RaftServerConfigKeys.Log.UNSAFE_FLUSH_ENABLED_KEY, "false",
           RaftServerConfigKeys.Log.USE_MEMORY_KEY, "false",
+          RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, "false",
           RaftServerConfigKeys.Log.StateMachineData.CACHING_ENABLED_KEY, "false",
           RaftServerConfigKeys.Log.StateMachineData.SYNC_KEY, "true",
           RaftServerConfigKeys.Log.CORRUPTION_POLICY_KEY, "EXCEPTION",
@@ -222,6 +223,8 @@ public final class RatisProperties {
     RaftServerConfigKeys.Log.setUseMemory(properties, false);
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
+    // A follower appends on the thread of the request, which holds a lock (see FollowerAppends).
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
     RaftServerConfigKeys.Log.StateMachineData.setSync(properties, true);

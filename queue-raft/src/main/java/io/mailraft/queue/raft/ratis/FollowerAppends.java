@@ -11,19 +11,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Delay of append requests for indexes that the follower still writes (I1). Thread-safe.
+ * Append requests on a follower, with corrections of two faults of Ratis 3.3.0 (I1). Thread-safe.
  *
- * <p>Ratis 3.3.0 takes a request for a repetition if it begins at the same index as one in
- * progress. It compares neither the terms nor the lengths, and acknowledges all entries of the
- * request without storing any. A leader sends such a request after an error, after a lost
- * acknowledgement, or after its election. So the request waits here until the earlier ones are on
- * disk. Like {@link UnappliedBacklog}, it blocks the thread of its call, and heartbeats pass.
+ * <p>Ratis checks the term of a request under the lock of the replica, but appends the entries
+ * after it has released the lock. In between, the node can vote for a candidate that lacks these
+ * entries, and still acknowledge them. If the node wins an election in between, the late entries
+ * replace its own ones. So this class holds the lock until the entries are in the log. This needs
+ * the setting with which Ratis appends on the calling thread ({@link RatisProperties}).
+ *
+ * <p>Ratis acknowledges an entry that is in its log already, even if the entry is not on disk yet.
+ * A leader repeats entries after an error, after a lost acknowledgement, or after its election. So
+ * such a request waits here until the earlier ones are on disk. Like {@link UnappliedBacklog}, it
+ * blocks the thread of its call, and heartbeats pass.
  */
-final class OverlappingAppends {
+final class FollowerAppends {
   /** Time after which a waiting request fails. The leader then sends it again. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
@@ -34,13 +42,13 @@ final class OverlappingAppends {
   /** Requests that Ratis has not answered. Guarded by the lock of this object. */
   private final List<Append> inProgress = new ArrayList<>();
 
-  private OverlappingAppends(RaftServer server) {
+  private FollowerAppends(RaftServer server) {
     this.server = server;
   }
 
-  /** Returns a server that differs from the given one only by the delay. */
-  static RaftServer delayedBy(RaftServer server) {
-    OverlappingAppends appends = new OverlappingAppends(server);
+  /** Returns a server that differs from the given one only by these corrections. */
+  static RaftServer corrected(RaftServer server) {
+    FollowerAppends appends = new FollowerAppends(server);
     return (RaftServer)
         Proxy.newProxyInstance(
             RaftServer.class.getClassLoader(),
@@ -68,11 +76,41 @@ final class OverlappingAppends {
             request.getEntriesList().getLast().getIndex());
     begin(append, request.getEntries(0).getIndex());
     try {
-      return server.appendEntriesAsync(request).whenComplete((_, _) -> end(append));
+      return appendUnderLock(request).whenComplete((_, _) -> end(append));
     } catch (IOException | RuntimeException e) {
       end(append);
       throw e;
     }
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> appendUnderLock(
+      AppendEntriesRequestProto request) throws IOException {
+    RaftServer.Division replica =
+        server.getDivision(
+            RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId()));
+    if (mustStepDown(replica, request)) {
+      // Ratis then waits for the threads of the old role, and these need the lock.
+      var _ =
+          server.appendEntries(
+              request.toBuilder()
+                  .clearEntries()
+                  .setLeaderCommit(RaftLog.INVALID_LOG_INDEX)
+                  .build());
+    }
+    synchronized (replica) {
+      if (mustStepDown(replica, request)) {
+        throw new IOException("this node has begun an election; try again");
+      }
+      return server.appendEntriesAsync(request);
+    }
+  }
+
+  /** Returns whether a request would turn a leader or a candidate into a follower. */
+  private static boolean mustStepDown(
+      RaftServer.Division replica, AppendEntriesRequestProto request) {
+    DivisionInfo info = replica.getInfo();
+    return (info.isLeader() || info.isCandidate())
+        && request.getLeaderTerm() >= info.getCurrentTerm();
   }
 
   private synchronized void begin(Append append, long firstIndex) throws IOException {
