@@ -1,6 +1,7 @@
 """Common functions of the benchmarks: control groups with CPU time and memory, an SMTP sink that counts messages, CPU time of
 other processes, free ports, a file system for the queues, and nodes. Linux with cgroup 1 or 2; needs root."""
 import contextlib
+import functools
 import json
 import os
 import random
@@ -334,6 +335,15 @@ def jcmd(process, *arguments):
     return done.stdout
 
 
+@functools.cache
+def built(checkout):
+    """Returns the program of a checkout. The first call builds it, with the ahead-of-time caches that packages have."""
+    program = Path(checkout) / 'mailraft'
+    subprocess.run([program, '--version'], check=True, stdout=sys.stderr,
+                   env=dict(os.environ, MAILRAFT_BUILD=os.environ.get('MAILRAFT_BUILD') or 'aot'))
+    return program
+
+
 class Nodes:
     """One Mailraft node or a cluster, in one control group.
 
@@ -346,7 +356,7 @@ class Nodes:
         of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs;
         smtp: additional settings of the SMTP listener; replicas: nodes that store each shard, if not the default."""
         self.directory = Path(directory)
-        self.program = Path(build) / 'mailraft'
+        self.program = built(build)
         self.java_options = java_options
         self.group = Group(f'nodes-{count}')
         self.processes = []

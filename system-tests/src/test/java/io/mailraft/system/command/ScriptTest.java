@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** The script {@code mailraft}. */
@@ -175,6 +177,49 @@ class ScriptTest {
     assertThat(result.out()).isEmpty();
   }
 
+  @Test
+  void a_build_shows_its_modules_and_creates_caches_only_on_request() throws Exception {
+    Project project = new Project();
+    project.program(
+        project.maven,
+        Files.readString(project.maven)
+            + "echo '[INFO] Building Mailraft: queue-raft 1.0   [8/17]'\n");
+    CommandResult result = run(project.environment(""), project.script.toString(), "status");
+    assertThat(result.err()).contains(" s  module 8/17: queue-raft");
+    assertThat(Path.of(result.out().strip()).getParent().resolveSibling("node.aot")).doesNotExist();
+    assertThat(project.ran("aot").getParent().resolveSibling("node.aot")).exists();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ID=debian VERSION_ID=12, apt install temurin-25-jdk",
+    "ID=ubuntu ID_LIKE=debian, apt install openjdk-25-jdk-headless",
+    "ID=rocky ID_LIKE=rhel, dnf install java-25-openjdk-devel",
+    "ID=other, unpack Temurin 25"
+  })
+  void without_a_jdk_the_error_says_how_to_get_one(String system, String advice) throws Exception {
+    Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    Path release = Files.writeString(directory.resolve("os-release"), system);
+    String hideJdks =
+        """
+        mount --bind "$0" /etc/os-release
+        for each in /usr/lib*/jvm; do mount -t tmpfs tmpfs "$each"; done
+        exec "$1" status
+        """;
+    CommandResult result =
+        run(
+            Map.of("JAVA_HOME", ""),
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            hideJdks,
+            release.toString(),
+            SCRIPT.toString());
+    assertThat(result.err()).contains("no JDK 25 or later found", advice);
+    assertThat(result.code()).isEqualTo(70);
+  }
+
   /**
    * Project whose source is always newer than its build, with scripts instead of Maven and the JDK.
    */
@@ -183,7 +228,7 @@ class ScriptTest {
     private static final String JAVA =
         """
         #!/bin/sh
-        case "$*" in *Training*) exit 0 ;; esac
+        case "$*" in *Training*) shift $(($# - 2)); touch "$@"; exit 0 ;; esac
         while [ "$1" != -cp ]; do shift; done
         echo "$2"
         cat
