@@ -27,7 +27,7 @@ final class YamlExamplesTest {
 
   /** First lines of the blocks for other programs. */
   private static final List<String> OTHER_PROGRAMS =
-      List.of("# prometheus.yml", "# compose.yaml", "# kustomization.yaml");
+      List.of("# prometheus.yml", "# compose.yaml", "# values.yaml");
 
   private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```ya?ml\\b[^\\n]*\\n(.*?)^ *```");
 

@@ -28,7 +28,7 @@ public record PeerCertificate(Path certificate, Path key, Path authority, TestAu
   /**
    * Creates an authority and a certificate in a directory.
    *
-   * @param addresses IP addresses of all nodes
+   * @param addresses IP addresses or host names of all nodes
    */
   public static PeerCertificate make(Path directory, List<String> addresses) throws IOException {
     Files.createDirectories(directory);
@@ -47,7 +47,7 @@ public record PeerCertificate(Path certificate, Path key, Path authority, TestAu
   private static PeerCertificate issue(
       TestAuthority issuer, Path directory, String name, List<String> addresses)
       throws IOException {
-    TestAuthority.Issued issued = issuer.issueForAddresses(addresses);
+    TestAuthority.Issued issued = issuer.issueForHosts(addresses);
     return new PeerCertificate(
         pem(directory, name + ".crt", "CERTIFICATE", issued.encodedCertificate()),
         pem(directory, name + ".key", "PRIVATE KEY", issued.key().getEncoded()),

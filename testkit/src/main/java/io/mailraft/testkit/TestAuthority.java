@@ -189,14 +189,19 @@ public final class TestAuthority {
     return der(DNS_NAME, ascii(name));
   }
 
-  /** Issues a certificate for IP addresses, with which a process can be server and client. */
-  Issued issueForAddresses(List<String> addresses) throws IOException {
+  private static byte[] hostName(String host) {
+    try {
+      return der(IP_ADDRESS, InetAddress.ofLiteral(host).getAddress());
+    } catch (IllegalArgumentException noAddress) {
+      return dnsName(host);
+    }
+  }
+
+  /** Issues a certificate for IP addresses and DNS names, for a server that is also a client. */
+  Issued issueForHosts(List<String> hosts) throws IOException {
     try {
       KeyPair own = keyPair();
-      byte[][] names =
-          addresses.stream()
-              .map(address -> der(IP_ADDRESS, InetAddress.ofLiteral(address).getAddress()))
-              .toArray(byte[][]::new);
+      byte[][] names = hosts.stream().map(TestAuthority::hostName).toArray(byte[][]::new);
       return new Issued(
           certificate("node", own.getPublic(), name, pair, BEGINNING, END, names),
           own.getPrivate());

@@ -12,9 +12,9 @@ import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.node.rig.SigningNode;
 import io.mailraft.testkit.ExternalAddress;
 import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.PeerCertificate;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.testkit.compose.NodeCredentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -22,15 +22,12 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients can do without an account, by default and with the settings for containers. */
 @Tag("slow")
@@ -126,24 +123,17 @@ class ClientsWithoutAccountTest {
     }
   }
 
-  /** Only addresses, paths and the number of nodes differ from the files. */
-  @ParameterizedTest
-  @ValueSource(strings = {"compose", "kubernetes"})
-  void i12_the_settings_for_containers_require_accounts(String name) throws Exception {
-    PeerCertificate certificate =
-        PeerCertificate.make(directory.resolve("store"), List.of("127.0.0.1"));
-    Files.copy(certificate.certificate(), directory.resolve("tls.crt"));
-    Files.copy(certificate.key(), directory.resolve("tls.key"));
-    Files.copy(certificate.authority(), directory.resolve("ca.crt"));
-    Path secrets =
-        Files.writeString(directory.resolve("secrets.key"), "0123456789abcdef".repeat(4));
-    Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rw-------"));
+  /**
+   * Only addresses, paths and the number of nodes differ from the file. {@code packaging/test}
+   * checks the same for the Helm chart.
+   */
+  @Test
+  void i12_the_settings_for_compose_require_accounts() throws Exception {
+    NodeCredentials.main(new String[] {directory.toString(), "127.0.0.1"});
     String settings =
-        Files.readString(PACKAGING.resolve(name).resolve("mailraft.yaml"))
-            .replaceAll(
-                "/etc/mailraft/certificates|/run/secrets|/var/lib/mailraft", directory.toString())
+        Files.readString(PACKAGING.resolve("compose/mailraft.yaml"))
+            .replaceAll("/run/secrets|/var/lib/mailraft", directory.toString())
             .replaceAll("(?s)peers:.*?\n  tls:", "peers: { n1: '127.0.0.1:" + raft + "' }\n  tls:")
-            .replaceAll("pool: .*", "pool: [{ node: n1 }]")
             .replace("0.0.0.0:2525", "127.0.0.1:" + smtp)
             .replace("0.0.0.0:8080", "127.0.0.1:" + http)
             .replace("0.0.0.0:9464", "127.0.0.1:" + metrics)
@@ -161,11 +151,15 @@ class ClientsWithoutAccountTest {
   }
 
   @Test
-  void containers_do_not_get_the_key_of_the_authority() throws IOException {
-    for (String file : List.of("compose/compose.yaml", "kubernetes/kustomization.yaml")) {
-      assertThat(Files.readString(PACKAGING.resolve(file)))
-          .contains("certificates/tls.key")
-          .doesNotContain("certificates/ca.key", "certificates:");
-    }
+  void the_credentials_for_compose_are_created_once_and_lack_the_key_of_the_authority()
+      throws IOException {
+    String[] arguments = {directory.resolve("credentials").toString(), "n1", "n2"};
+    NodeCredentials.main(arguments);
+    Path key = Path.of(arguments[0], "secrets.key");
+    String first = Files.readString(key);
+    NodeCredentials.main(arguments);
+    assertThat(key).hasContent(first);
+    assertThat(key.resolveSibling("").toFile().list())
+        .containsExactlyInAnyOrder("ca.crt", "node.crt", "node.key", "secrets.key");
   }
 }

@@ -2,10 +2,12 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: mailraft
-  labels: { app.kubernetes.io/name: mailraft }
+  name: {{ include "mailraft.name" . }}
+  labels: {{- include "mailraft.labels" . | nindent 4 }}
+  annotations: {{ toJson .Values.service.annotations }}
 spec:
-  selector: { app.kubernetes.io/name: mailraft }
+  type: {{ .Values.service.type }}
+  selector: {{- include "mailraft.selector" . | nindent 4 }}
   ports:
     - { name: smtp, port: 2525, targetPort: smtp }
     - { name: http, port: 8080, targetPort: http }
@@ -14,11 +16,11 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: mailraft-nodes
-  labels: { app.kubernetes.io/name: mailraft }
+  name: {{ include "mailraft.name" . }}-nodes
+  labels: {{- include "mailraft.labels" . | nindent 4 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: mailraft }
+  selector: {{- include "mailraft.selector" . | nindent 4 }}
   ports:
     - { name: raft, port: 7100, targetPort: raft }

@@ -1,0 +1,84 @@
+# docs/start/kubernetes.md describes the installation, and how to grow and shrink the cluster.
+
+# Number of nodes, 3 to 9. A pod after the third waits for a join token.
+replicas: 3
+
+image:
+  repository: mailraft
+  # Default: the version of the chart.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Volume of each node. Kubernetes does not allow changes after the installation.
+storage:
+  size: 20Gi
+  # Default: that of the Kubernetes cluster.
+  className: ""
+
+# Each account gets a generated password, in the Secret RELEASE-account-NAME.
+# Optional rights: trustRouting, anyDomain, read, operate.
+accounts:
+  - name: app
+    rights: []
+
+# Secret of the type kubernetes.io/tls for SMTP and HTTP. Without it, passwords cross the network of the pods in clear text.
+tlsSecret: ""
+
+# Secret with ca.crt, tls.crt, tls.key and secrets.key, for the connections between nodes. Default: the chart generates one.
+clusterSecret: ""
+
+# Networks of pods and machines. The nodes reject clients, probes and Prometheus from other networks.
+networks: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
+
+# Settings of the nodes, as in mailraft.yaml. They are merged into those of the chart.
+settings: {}
+
+# First version of the cluster document. After the installation, change the document with "mailraft config apply".
+firstDocument:
+  zones:
+    default: { connections: 50 }
+
+networkPolicy:
+  enabled: true
+  # Pods that can submit mail and open the console.
+  clients:
+    - namespaceSelector: {}
+      podSelector:
+        matchLabels: { mailraft-client: "true" }
+  # Pods that can read metrics.
+  monitoring:
+    - namespaceSelector: {}
+      podSelector:
+        matchLabels: { mailraft-monitoring: "true" }
+  # With rules here, nodes reach only these targets, DNS and each other. Use this to allow mail through proxies only.
+  egress: []
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Time in which a node can complete its deliveries before its pod stops.
+drainSeconds: 60
+
+# If false, one machine can run a majority of the nodes. Only for tests.
+oneNodePerMachine: true
+
+# If true, the chart does not check whether an upgrade keeps a majority of the nodes running.
+skipMajorityCheck: false
+
+clusterDomain: cluster.local
+
+resources:
+  requests: { cpu: 500m, memory: 2Gi }
+  limits: { memory: 2Gi }
+
+# These have the form that the specification of a pod has.
+env: []
+volumes: []
+volumeMounts: []
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
