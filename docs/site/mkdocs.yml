@@ -1,0 +1,24 @@
+# Settings of the site that docs/build creates. hooks.py adds the navigation.
+site_name: Mailraft
+docs_dir: ..
+site_dir: ../../target/site
+# With ".html" in each link, the pages also open without a web server.
+use_directory_urls: false
+hooks:
+  - hooks.py
+plugins:
+  - search:
+      # Splits at all ASCII punctuation, so that "minFreeBytes" finds "queue.minFreeBytes".
+      separator: '[\s!-/:-@\[-`{-~]+'
+theme:
+  name: material
+  custom_dir: theme
+  # The default fonts come from another host.
+  font: false
+  icon:
+    logo: material/email-fast
+  features:
+    - navigation.tabs
+    - navigation.top
+extra:
+  generator: false
