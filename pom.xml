@@ -103,6 +103,8 @@
 
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.15.0</compiler-plugin.version>
+    <!-- packaging/build takes the standard texts of licences from this library. -->
+    <cyclonedx-core.version>9.0.5</cyclonedx-core.version>
     <cyclonedx-plugin.version>2.9.1</cyclonedx-plugin.version>
     <dependency-plugin.version>3.9.0</dependency-plugin.version>
     <deploy-plugin.version>3.1.4</deploy-plugin.version>
