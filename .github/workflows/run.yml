@@ -5,6 +5,7 @@ on:
     inputs:
       command: { type: string, required: true }
       timeout-minutes: { type: number, required: true }
+      keep-packages: { type: boolean, default: false }
 permissions:
   contents: read
 jobs:
@@ -36,6 +37,18 @@ jobs:
           LANG: C.UTF-8
           # An engine inside of this container, because the tests cannot reach the networks of the runner's engine.
           DOCKER_HOST: unix:///run/mailraft-docker.sock
+          # The maintainer of the Debian package.
+          DEBFULLNAME: ${{ vars.DEBFULLNAME }}
+          DEBEMAIL: ${{ vars.DEBEMAIL }}
+      - if: inputs.keep-packages
+        uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: |
+            target/packages/mailraft*
+            target/packages/SHA256SUMS
+          if-no-files-found: error
+          compression-level: 0
       # A job that exceeds its time is cancelled.
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
