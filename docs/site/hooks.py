@@ -25,7 +25,7 @@ from pygments.util import ClassNotFound
 
 ROOT = Path(__file__).resolve().parents[2]
 INDEX = "docs/index.md"
-BUILD_FILES = ("docs/build", "docs/site/")
+BUILD_FILES = ("docs/build", "docs/images/update", "docs/site/")
 HEADINGS = ["h1", "h2", "h3", "h4", "h5", "h6"]
 
 log = logging.getLogger("mkdocs.hooks")

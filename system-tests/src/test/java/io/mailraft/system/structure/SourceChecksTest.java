@@ -252,7 +252,7 @@ final class SourceChecksTest {
   }
 
   @Test
-  void build_output_and_binary_files_are_skipped() throws Exception {
+  void build_output_is_skipped_and_binary_files_have_no_text() throws Exception {
     for (String path :
         List.of(
             "pom.xml",
@@ -270,6 +270,10 @@ final class SourceChecksTest {
     Files.write(directory.resolve("g.bin"), new byte[] {1, 0, 2});
     assertThat(SourceTree.read(directory))
         .extracting(SourceFile::path)
-        .containsExactlyInAnyOrder("pom.xml", ".mvn/a", ".ci/run", "a/data/d");
+        .containsExactlyInAnyOrder("pom.xml", ".mvn/a", ".ci/run", "a/data/d", "g.bin");
+    assertThat(SourceTree.read(directory))
+        .filteredOn(file -> file.text().isEmpty())
+        .extracting(SourceFile::path)
+        .containsExactly("g.bin");
   }
 }

@@ -11,10 +11,9 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
-/** Reads the text files of the repository, except build output and files of other tools. */
+/** Reads the files of the repository, except build output and files of other tools. */
 final class SourceTree {
   private static final int FILE_BYTES_MAX = 4 << 20;
   private static final Set<String> SKIPPED = Set.of("target", "data", "node_modules");
@@ -42,7 +41,7 @@ final class SourceTree {
                 && attributes.size() <= FILE_BYTES_MAX
                 && !path.equals(".git")
                 && !path.endsWith(".log")) {
-              text(file).ifPresent(text -> files.add(new SourceFile(path, text)));
+              files.add(new SourceFile(path, text(file)));
             }
             return FileVisitResult.CONTINUE;
           }
@@ -59,18 +58,18 @@ final class SourceTree {
     return !SKIPPED.contains(name) || (name.equals("data") && folder.getNameCount() > 1);
   }
 
-  private static Optional<String> text(Path file) throws IOException {
+  /** Returns no text for a binary file, which can still be the target of a link. */
+  private static String text(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     for (byte b : bytes) {
       if (b == 0) {
-        return Optional.empty(); // Binary.
+        return "";
       }
     }
     try {
-      return Optional.of(
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
-      return Optional.empty(); // Not UTF-8, so it counts as binary.
+      return ""; // Not UTF-8, so it counts as binary.
     }
   }
 }
