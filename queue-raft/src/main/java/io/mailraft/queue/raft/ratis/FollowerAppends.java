@@ -3,6 +3,7 @@ package io.mailraft.queue.raft.ratis;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,14 +12,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Append requests on a follower, with corrections of two faults of Ratis 3.3.0 (I1). Thread-safe.
+ * Append requests on a follower, with corrections of faults of Ratis 3.3.0 (I1). Thread-safe.
  *
  * <p>Ratis checks the term of a request under the lock of the replica, but appends the entries
  * after it has released the lock. In between, the node can vote for a candidate that lacks these
@@ -29,13 +31,17 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Ratis acknowledges an entry that is in its log already, even if the entry is not on disk yet.
  * A leader repeats entries after an error, after a lost acknowledgement, or after its election. So
  * such a request waits here until the earlier ones are on disk. Like {@link UnappliedBacklog}, it
- * blocks the thread of its call, and heartbeats pass.
+ * blocks the thread of its call, and heartbeats pass. A write can also have failed, so each
+ * acknowledgement is compared with the entries on disk.
+ *
+ * <p>Ratis takes the members of the group from a request before it removes conflicting entries from
+ * the log, and then forgets the new members together with these entries. So they are set again.
  */
 final class FollowerAppends {
   /** Time after which a waiting request fails. The leader then sends it again. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
-  private record Append(ByteString group, long lastIndex) {}
+  private record Append(RaftGroupId group, long snapshotIndex, long lastIndex) {}
 
   private final RaftServer server;
 
@@ -70,24 +76,34 @@ final class FollowerAppends {
     if (request.getEntriesCount() == 0) {
       return server.appendEntriesAsync(request);
     }
+    RaftGroupId group = RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId());
+    RaftServer.Division replica = server.getDivision(group);
     Append append =
         new Append(
-            request.getServerRequest().getRaftGroupId().getId(),
+            group,
+            replica.getRaftLog().getSnapshotIndex(),
             request.getEntriesList().getLast().getIndex());
     begin(append, request.getEntries(0).getIndex());
     try {
-      return appendUnderLock(request).whenComplete((_, _) -> end(append));
+      return appendUnderLock(replica, request)
+          .whenComplete((_, _) -> end(append))
+          .thenCompose(reply -> checkOnDisk(replica, reply));
     } catch (IOException | RuntimeException e) {
       end(append);
       throw e;
     }
   }
 
+  private static CompletableFuture<AppendEntriesReplyProto> checkOnDisk(
+      RaftServer.Division replica, AppendEntriesReplyProto reply) {
+    return reply.getMatchIndex() <= replica.getRaftLog().getFlushIndex()
+        ? CompletableFuture.completedFuture(reply)
+        : CompletableFuture.failedFuture(
+            new IOException("entry " + reply.getMatchIndex() + " is not on disk yet; try again"));
+  }
+
   private CompletableFuture<AppendEntriesReplyProto> appendUnderLock(
-      AppendEntriesRequestProto request) throws IOException {
-    RaftServer.Division replica =
-        server.getDivision(
-            RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId()));
+      RaftServer.Division replica, AppendEntriesRequestProto request) throws IOException {
     if (mustStepDown(replica, request)) {
       // Ratis then waits for the threads of the old role, and these need the lock.
       var _ =
@@ -101,7 +117,30 @@ final class FollowerAppends {
       if (mustStepDown(replica, request)) {
         throw new IOException("this node has begun an election; try again");
       }
-      return server.appendEntriesAsync(request);
+      RaftLog log = replica.getRaftLog();
+      boolean overlaps = request.getEntries(0).getIndex() < log.getNextIndex();
+      CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request);
+      if (overlaps
+          && TermIndex.valueOf(request.getEntriesList().getLast())
+              .equals(log.getLastEntryTermIndex())) {
+        updateMembers(replica, request.getEntriesList());
+      }
+      return reply;
+    }
+  }
+
+  /**
+   * Takes the members from the entries at the end of the log. Ratis has no public method for it.
+   */
+  private static void updateMembers(RaftServer.Division replica, List<LogEntryProto> entries) {
+    try {
+      Method getState = replica.getClass().getDeclaredMethod("getState");
+      getState.setAccessible(true);
+      Method update = getState.getReturnType().getDeclaredMethod("updateConfiguration", List.class);
+      update.setAccessible(true);
+      update.invoke(getState.invoke(replica), entries);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of Ratis is not supported", e);
     }
   }
 
@@ -114,6 +153,10 @@ final class FollowerAppends {
   }
 
   private synchronized void begin(Append append, long firstIndex) throws IOException {
+    // Ratis never answers requests whose writes a received snapshot has made obsolete.
+    inProgress.removeIf(
+        other ->
+            other.group().equals(append.group()) && other.snapshotIndex() < append.snapshotIndex());
     long deadline = System.nanoTime() + WAIT_MAX.toNanos();
     while (inProgress.stream()
         .anyMatch(

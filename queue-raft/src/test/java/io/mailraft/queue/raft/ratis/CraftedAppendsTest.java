@@ -1,0 +1,129 @@
+package io.mailraft.queue.raft.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.TestCluster;
+import io.mailraft.queue.raft.group.GroupReplica;
+import io.mailraft.testkit.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@link FollowerAppends} on a node whose peers are down. The test sends the requests. */
+class CraftedAppendsTest {
+  private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
+
+  /** A unique name, because the injected code runs for all nodes of this process. */
+  private static final String FOLLOWER = "crafted";
+
+  private static final String LEADER = "leader";
+
+  private final CompletableFuture<Boolean> disk = new CompletableFuture<>();
+  private TestCluster cluster;
+  private RaftServer.Division replica;
+  private RaftServer corrected;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    CodeInjectionForTesting.put(
+        LOG_WRITER_STARTS, (local, _, _) -> !String.valueOf(local).equals(FOLLOWER) || disk.join());
+    Map<String, HostPort> peers = new LinkedHashMap<>();
+    List<Integer> ports = FreePorts.free(3);
+    for (String node : List.of(FOLLOWER, LEADER, "third")) {
+      peers.put(node, new HostPort("127.0.0.1", ports.get(peers.size())));
+    }
+    cluster =
+        new TestCluster(
+                directory,
+                "test-" + directory.getFileName(),
+                peers,
+                1L << 40,
+                _ -> Optional.empty())
+            .asMembers();
+    cluster.start(FOLLOWER);
+    replica = ((GroupReplica) cluster.group(FOLLOWER)).division().orElseThrow();
+    corrected = FollowerAppends.corrected(replica.getRaftServer());
+  }
+
+  @AfterEach
+  void stop() {
+    disk.complete(true);
+    CodeInjectionForTesting.remove(LOG_WRITER_STARTS);
+    cluster.close();
+  }
+
+  /** Returns the request with the first entry of the log, which names the members. */
+  private AppendEntriesRequestProto firstEntry(long term, List<String> members) {
+    RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
+    for (String node : members) {
+      configuration.addPeers(
+          RaftPeer.newBuilder()
+              .setId(node)
+              .setAddress(String.valueOf(cluster.peers().get(node)))
+              .build()
+              .getRaftPeerProto());
+    }
+    return AppendEntriesRequestProto.newBuilder()
+        .setServerRequest(
+            RaftRpcRequestProto.newBuilder()
+                .setRequestorId(ByteString.copyFromUtf8(LEADER))
+                .setReplyId(ByteString.copyFromUtf8(FOLLOWER))
+                .setRaftGroupId(
+                    RaftGroupIdProto.newBuilder()
+                        .setId(replica.getMemberId().getGroupId().toByteString())))
+        .setLeaderTerm(term)
+        .setLeaderCommit(-1)
+        .addEntries(
+            LogEntryProto.newBuilder()
+                .setTerm(term)
+                .setIndex(0)
+                .setConfigurationEntry(configuration))
+        .build();
+  }
+
+  @Test
+  void i1_an_entry_that_is_only_in_memory_is_not_acknowledged() throws IOException {
+    AppendEntriesRequestProto request = firstEntry(1, List.of(FOLLOWER, LEADER, "third"));
+    // No request is known to be in progress then, as after a failed write.
+    var first = replica.getRaftServer().appendEntriesAsync(request);
+
+    assertThatThrownBy(() -> corrected.appendEntriesAsync(request).join())
+        .hasMessageContaining("entry 0 is not on disk");
+
+    disk.complete(true);
+    assertThat(first.join().getResult()).isEqualTo(AppendResult.SUCCESS);
+    assertThat(corrected.appendEntriesAsync(request).join().getResult())
+        .isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void i1_the_members_of_a_request_that_replaces_entries_are_used() throws IOException {
+    disk.complete(true);
+    var _ = corrected.appendEntriesAsync(firstEntry(1, List.of(FOLLOWER, LEADER, "third"))).join();
+
+    var _ = corrected.appendEntriesAsync(firstEntry(2, List.of(FOLLOWER, LEADER))).join();
+
+    assertThat(cluster.group(FOLLOWER).members().orElseThrow().nodes())
+        .containsExactlyInAnyOrder(FOLLOWER, LEADER);
+  }
+}
