@@ -9,6 +9,11 @@ import io.mailraft.torture.plan.FaultKind;
 import io.mailraft.torture.plan.FaultPlan;
 import io.mailraft.torture.plan.LoadKind;
 import io.mailraft.torture.seededbugs.SeededBug;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +31,7 @@ import org.junit.jupiter.api.Test;
 class TortureTest {
   private static final int RATE = 40;
 
+  private static final int WARNINGS_MAX = 5;
   private static final int PAUSE_MILLIS = 2_000;
   private static final int FAULT_MILLIS = 3_000;
 
@@ -46,6 +52,22 @@ class TortureTest {
     RunResult result = TortureRun.perform(options, System.err::println);
     result.lines().forEach(System.err::println);
     return result;
+  }
+
+  /** Returns the last warnings of each node after a failed run. CI may keep only the message. */
+  private static String lastWarnings(RunResult result) throws IOException {
+    StringBuilder text = new StringBuilder();
+    if (result.logs().isPresent()) {
+      try (DirectoryStream<Path> logs = Files.newDirectoryStream(result.logs().get(), "*.err")) {
+        for (Path log : logs) {
+          Files.readAllLines(log, StandardCharsets.ISO_8859_1).reversed().stream()
+              .filter(line -> line.contains(" WARN ") || line.contains(" ERROR "))
+              .limit(WARNINGS_MAX)
+              .forEach(line -> text.append("%n%s: %.250s".formatted(log.getFileName(), line)));
+        }
+      }
+    }
+    return text.toString();
   }
 
   @Test
@@ -77,7 +99,7 @@ class TortureTest {
                 Optional.of(plan),
                 Timeouts.LONG,
                 Optional.empty()));
-    assertThat(result.findings()).isEmpty();
+    assertThat(result.findings()).as(lastWarnings(result)).isEmpty();
     assertThat(result.deliveryCountReport().acceptedMessages()).isPositive();
   }
 
