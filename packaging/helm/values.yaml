@@ -28,7 +28,7 @@ tlsSecret: ""
 # Secret with ca.crt, tls.crt, tls.key and secrets.key, for the connections between nodes. Default: the chart generates one.
 clusterSecret: ""
 
-# Networks of pods and machines. The nodes reject clients, probes and Prometheus from other networks.
+# Networks of pods and machines. The ports for SMTP and metrics reject other networks. HTTP is limited by accounts only.
 networks: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
 
 # Settings of the nodes, as in mailraft.yaml. They are merged into those of the chart.
@@ -55,6 +55,7 @@ networkPolicy:
   egress: []
 
 service:
+  # With a type that is reachable from outside, set tlsSecret, and add the clients to networkPolicy.clients and networks.
   type: ClusterIP
   annotations: {}
 
@@ -64,8 +65,8 @@ drainSeconds: 60
 # If false, one machine can run a majority of the nodes. Only for tests.
 oneNodePerMachine: true
 
-# If true, the chart does not check whether an upgrade keeps a majority of the nodes running.
-skipMajorityCheck: false
+# Revision of the release for which the chart does not check that a majority of the nodes keeps running.
+uncheckedRevision: 0
 
 clusterDomain: cluster.local
 

@@ -12,16 +12,19 @@ pod template and first document. "helm template" cannot read the running pods, s
 {{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace $name }}
   {{- $annotations := .metadata.annotations | default dict }}
   {{- $before := int .spec.replicas }}
-  {{- $running := list }}
+  {{- $members := list }}
   {{- $ready := list }}
   {{- $down := list }}
   {{- $downBeforeRestart := list }}
   {{- range $ordinal := until $before }}
     {{- $pod := printf "%s-%d" $name $ordinal }}
     {{- $status := lookup "v1" "Pod" $root.Release.Namespace $pod | dig "status" "containerStatuses" (list dict) | first }}
-    {{- if and $status.started (ge $ordinal $replicas) }}
-      {{- $running = append $running $pod }}
-    {{- else if ge $ordinal $replicas }}
+    {{- if ge $ordinal $replicas }}
+      {{- /* A removed node refuses to start, and the status of its pod has this error. */}}
+      {{- $message := dig "state" "terminated" "message" (dig "lastState" "terminated" "message" "" $status) $status }}
+      {{- if or $status.started (not (contains "was removed from" $message)) }}
+        {{- $members = append $members $pod }}
+      {{- end }}
     {{- else if $status.ready }}
       {{- $ready = append $ready $pod }}
       {{- /* Kubernetes restarts pods from the last to the first, and waits only for those that it has restarted. */}}
@@ -30,18 +33,18 @@ pod template and first document. "helm template" cannot read the running pods, s
       {{- $down = append $down $pod }}
     {{- end }}
   {{- end }}
-  {{- $kept := min $before $replicas }}
-  {{- $majority := div $kept 2 | add1 }}
+  {{- $hasMajority := gt (len $ready) (len $down) }}
   {{- $restarts := ne (get $annotations "checksum/pods") $.pods }}
-  {{- if and (ne (get $annotations "checksum/first-document") $.document) (or $ready $running) }}
+  {{- $skip := printf "To skip this check once, add --set uncheckedRevision=%d" $root.Release.Revision }}
+  {{- if and (ne (get $annotations "checksum/first-document") $.document) $ready }}
     {{- fail "firstDocument has no effect after the installation: restore its old value, and use \"mailraft config apply\"" }}
-  {{- else if $root.Values.skipMajorityCheck }}
-  {{- else if $running }}
-    {{- fail (printf "%s would still count for the majority: first run \"kubectl exec %s-0 -- mailraft node remove %s\"" (join ", " $running) $name (last $running)) }}
+  {{- else if eq (int $root.Values.uncheckedRevision) $root.Release.Revision }}
+  {{- else if $members }}
+    {{- fail (printf "%s may still count for the majority: first run \"kubectl exec %s-0 -- mailraft node remove %s\", and wait a minute. %s" (join ", " $members) $name (last $members) $skip) }}
   {{- else if and (lt $replicas $before) $down }}
-    {{- fail (printf "cannot reduce replicas while these pods are not ready: %s" (join ", " $down)) }}
-  {{- else if and $restarts (ge (len $ready) $majority) (lt (sub $kept (len $downBeforeRestart | add1)) $majority) }}
-    {{- fail (printf "this change restarts the pods, and the cluster would lose its majority, because these are not ready: %s; repair them first, or set skipMajorityCheck" (join ", " $downBeforeRestart)) }}
+    {{- fail (printf "cannot reduce replicas while these pods are not ready: %s. %s" (join ", " $down) $skip) }}
+  {{- else if and $restarts $hasMajority $downBeforeRestart }}
+    {{- fail (printf "this change restarts the pods, and a shard could lose its majority, because these are not ready: %s. Repair them first. %s" (join ", " $downBeforeRestart) $skip) }}
   {{- end }}
 {{- end }}
 {{- end }}

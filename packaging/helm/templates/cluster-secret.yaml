@@ -14,6 +14,9 @@ data:
 {{- with lookup "v1" "Secret" .Release.Namespace (print $name "-cluster") }}
   {{- toYaml .data | nindent 2 }}
 {{- else }}
+  {{- if lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) }}
+    {{- fail (printf "the volumes of this cluster exist, but not the Secret %s-cluster with its keys: restore it, set clusterSecret, or delete the volumes" $name) }}
+  {{- end }}
   {{- $hosts := list }}
   {{- range until 9 }}
     {{- $hosts = printf "%s-%d.%s" $name . (include "mailraft.domain" $) | append $hosts }}
