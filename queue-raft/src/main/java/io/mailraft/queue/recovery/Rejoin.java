@@ -35,6 +35,7 @@ public final class Rejoin {
   public static boolean isNeeded(QueueSettings settings, InstantSource clock)
       throws IOException, InterruptedException {
     try (CurrentMembers members = members(settings)) {
+      members.checkMember(settings.node().id());
       return RaftRejoin.isNeeded(
           NodeReplicas.hostSettings(settings, members, clock), members, ANSWER_TIMEOUT);
     }
@@ -45,8 +46,10 @@ public final class Rejoin {
    *
    * @return the new directory; empty if there were no replicas, or if an earlier call moved them
    * @throws IOException if the other nodes are no majority; nothing is moved then
+   * @throws io.mailraft.queue.raft.member.RemovedNodeException if this node has left the cluster
    */
   public static Optional<Path> moveAside(QueueSettings settings) throws IOException {
+    members(settings).checkMember(settings.node().id());
     List<String> nodes = nodes(settings);
     if (nodes.size() == 1) {
       throw new IOException(

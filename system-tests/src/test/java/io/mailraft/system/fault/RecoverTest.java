@@ -54,9 +54,10 @@ class RecoverTest {
 
       returning.start();
       Await.until(ClusterRun.TIMEOUT, "n3 listens", () -> listens(returning));
-      assertThat(recover(remaining, EXIT_REFUSED)).contains("other nodes answer: n3 at 127.0.0.1:");
+      assertThat(repair("recover", remaining, EXIT_REFUSED))
+          .contains("other nodes answer: n3 at 127.0.0.1:");
       returning.kill();
-      assertThat(recover(remaining, 0, "--without", "n1,n3"))
+      assertThat(repair("recover", remaining, 0, "--without", "n1,n3"))
           .contains("Missing:", "n2 is now the only member", "raft.old-1");
 
       run.cluster.removeMember(emptied);
@@ -73,6 +74,8 @@ class RecoverTest {
         assertThat(node.awaitExit(ClusterRun.TIMEOUT)).as(node.id()).isEqualTo(EXIT_REMOVED);
         assertThat(Files.readString(node.errorLog())).contains("was removed from the cluster");
       }
+      assertThat(repair("rejoin", returning, EXIT_REMOVED, "--if-lost")).contains("was removed");
+      assertThat(repair("rejoin", returning, EXIT_REMOVED)).contains("was removed");
     }
   }
 
@@ -85,12 +88,13 @@ class RecoverTest {
     }
   }
 
-  /** Runs {@code mailraft node recover}, checks its exit status, and returns its output. */
-  private static String recover(NodeProcess node, int status, String... options) throws Exception {
+  /** Runs a command of {@code mailraft node}, checks its exit status, and returns its output. */
+  private static String repair(String name, NodeProcess node, int status, String... options)
+      throws Exception {
     List<String> command =
-        new ArrayList<>(List.of("node", "recover", "-c", node.configFile().toString()));
+        new ArrayList<>(List.of("node", name, "-c", node.configFile().toString()));
     command.addAll(List.of(options));
-    Path output = Files.createTempFile(node.configFile().getParent(), "recover", ".out");
+    Path output = Files.createTempFile(node.configFile().getParent(), name, ".out");
     Process process =
         node.operate(command.toArray(String[]::new))
             .redirectErrorStream(true)
