@@ -16,7 +16,7 @@ storage:
   # Default: that of the Kubernetes cluster.
   className: ""
 
-# Each account gets a generated password, in the Secret RELEASE-account-NAME.
+# Each account gets a generated password, in a Secret like mailraft-account-app.
 # Optional rights: trustRouting, anyDomain, read, operate.
 accounts:
   - name: app
@@ -74,7 +74,7 @@ resources:
   requests: { cpu: 500m, memory: 2Gi }
   limits: { memory: 2Gi }
 
-# These have the form that the specification of a pod has.
+# These keys are added to the pods, in the format of Kubernetes.
 env: []
 volumes: []
 volumeMounts: []

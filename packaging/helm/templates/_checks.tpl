@@ -1,5 +1,5 @@
 {{- /*
-Refuses changes that would cost the majority, or that would have no effect. Gets the root context as "root", and the checksums of the new
+Refuses changes after which the cluster would have no majority, or that would have no effect. Gets the root context as "root", and the checksums of the new
 pod template and first document. "helm template" cannot read the running pods, so only the number of replicas is checked then.
 */}}
 {{- define "mailraft.checks" }}
@@ -7,7 +7,7 @@ pod template and first document. "helm template" cannot read the running pods, s
 {{- $name := include "mailraft.name" $root }}
 {{- $replicas := int $root.Values.replicas }}
 {{- if or (lt $replicas 3) (gt $replicas 9) }}
-  {{- fail (printf "replicas is %d, but must be 3 to 9: fewer nodes lose their majority whenever a pod restarts" $replicas) }}
+  {{- fail (printf "replicas is %d, but must be 3 to 9; with fewer than three, each restart of a pod stops the cluster" $replicas) }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace $name }}
   {{- $annotations := .metadata.annotations | default dict }}
