@@ -47,6 +47,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,12 @@ public final class WebhookClient implements AutoCloseable {
 
   private static final int TEXT_BYTES_MAX = 4 << 10;
 
+  /** A session keeps a ticket and certificates outside the heap, which can be 100 KiB. */
+  private static final int SESSIONS_MAX = 100;
+
+  /** Requests of all endpoints of accounts at a time, in addition to one for each endpoint. */
+  private static final int EXTRA_REQUESTS_MAX = 200;
+
   /** Beginning of the errors of Netty's native transport. */
   private static final Pattern SYSTEM_CALL =
       Pattern.compile("^\\w+\\(\\.\\.\\) failed( with error\\(-?[0-9]+\\))?: ");
@@ -74,6 +81,7 @@ public final class WebhookClient implements AutoCloseable {
   private final Function<WebhookConfig, StoredSecrets> secrets;
   private final InstantSource clock;
   private final TrustManagerFactory authorities;
+  private final Semaphore extraRequests = new Semaphore(EXTRA_REQUESTS_MAX);
 
   /** Created for the first request, because its TLS library takes long to start. */
   @GuardedBy("this")
@@ -108,11 +116,30 @@ public final class WebhookClient implements AutoCloseable {
               .option(
                   ClientFactoryOptions.CHANNEL_PIPELINE_CUSTOMIZER,
                   pipeline -> pipeline.addFirst(new ResponseLimit()))
-              .tlsCustomizer(tls -> tls.trustManager(new ChainLimits(authorities)))
+              .tlsCustomizer(
+                  tls ->
+                      tls.trustManager(new ChainLimits(authorities)).sessionCacheSize(SESSIONS_MAX))
               .build();
       factory = existing;
     }
     return existing;
+  }
+
+  /**
+   * Reserves parallel requests for an endpoint of an account, and returns their number. Does not
+   * wait, because endpoints that hang must not stop others.
+   */
+  int reserveExtraRequests(int wanted) {
+    int reserved = 0;
+    while (reserved < wanted && extraRequests.tryAcquire()) {
+      reserved++;
+    }
+    return reserved;
+  }
+
+  /** Releases the result of {@link #reserveExtraRequests}. */
+  void releaseExtraRequests(int reserved) {
+    extraRequests.release(reserved);
   }
 
   /** Sends a request and waits for the response, for at most the timeout of the endpoint. */

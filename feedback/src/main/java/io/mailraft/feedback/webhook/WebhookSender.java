@@ -501,10 +501,23 @@ final class WebhookSender {
     if (requests.size() == 1) {
       return List.of(client.send(endpoint, requests.getFirst()));
     }
+    if (endpoint.owner().isEmpty()) {
+      return responses(requests, PARALLEL_REQUESTS);
+    }
+    int extra = client.reserveExtraRequests(Math.min(requests.size(), PARALLEL_REQUESTS) - 1);
+    try {
+      return responses(requests, 1 + extra);
+    } finally {
+      client.releaseExtraRequests(extra);
+    }
+  }
+
+  private List<WebhookResponse> responses(List<WebhookRequest> requests, int parallel)
+      throws InterruptedException {
     List<WebhookResponse> responses = new ArrayList<>();
     try (ExecutorService threads =
         Executors.newFixedThreadPool(
-            PARALLEL_REQUESTS, Thread.ofVirtual().name(thread.getName() + "-", 0).factory())) {
+            parallel, Thread.ofVirtual().name(thread.getName() + "-", 0).factory())) {
       try {
         for (Future<WebhookResponse> future :
             threads.invokeAll(

@@ -3,6 +3,7 @@ package io.mailraft.feedback.webhook;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.standardwebhooks.Webhook;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.api.log.AddClusterEvent;
@@ -38,6 +39,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -67,6 +69,8 @@ import java.util.function.ToIntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -586,7 +590,11 @@ class WebhookSenderTest {
   }
 
   private WebhookConfig ofAccount(String id, URI url, Duration eventAgeMax) {
-    WebhookConfig plain = endpoint(url);
+    return ofAccount(id, url, eventAgeMax, Format.STANDARD);
+  }
+
+  private WebhookConfig ofAccount(String id, URI url, Duration eventAgeMax, Format format) {
+    WebhookConfig plain = endpoint(url, format, EventFilter.ALL, 100);
     return new WebhookConfig(
         plain.name(),
         url,
@@ -595,11 +603,48 @@ class WebhookSenderTest {
         new EventFilter(List.of(), List.of(), List.of(AccountIds.name(id)), List.of()),
         plain.batch(),
         plain.requestBytesMax(),
-        plain.timeout(),
+        TIMEOUT,
         plain.allowedNetworks(),
         SecretHeaders.NONE,
         List.of(),
         Optional.of(new WebhookConfig.Owner(id, eventAgeMax, 0, 0)));
+  }
+
+  @Test
+  void i13_endpoints_of_accounts_that_hang_share_a_limit_of_requests_and_block_nobody()
+      throws Exception {
+    int endpoints = 40;
+    int requestsMax = endpoints + 200;
+    Instant start = Instant.now();
+    for (int i = 0; i < 10; i++) {
+      submit("many:1");
+    }
+    CountDownLatch answer = new CountDownLatch(1);
+    try (WebhookReceiver hanging = new WebhookReceiver();
+        WebhookReceiver working = new WebhookReceiver()) {
+      hanging.script(
+          _ -> {
+            Uninterruptibles.awaitUninterruptibly(answer);
+            return Answer.OK;
+          });
+      for (int i = 0; i < endpoints; i++) {
+        sendSingleEvents(hanging.url("/"), start);
+      }
+      Await.until(TIMEOUT, "the requests hang", () -> hanging.requests().size() >= requestsMax);
+      sendSingleEvents(working.url("/"), start);
+      Await.until(TIMEOUT, "all events arrive", () -> working.requests().size() >= 10);
+
+      assertThat(hanging.requests().size()).isEqualTo(requestsMax);
+    } finally {
+      answer.countDown();
+    }
+  }
+
+  private void sendSingleEvents(URI url, Instant start) throws Exception {
+    WebhookConfig endpoint = ofAccount("many:1", url, Duration.ofDays(365), Format.RESEND);
+    new WebhookStates(queue.entries())
+        .update(endpoint.name(), _ -> WebhookSender.startingAt(queue.history(), start));
+    send(endpoint);
   }
 
   @Test
@@ -722,6 +767,39 @@ class WebhookSenderTest {
       assertThat(strict.send(endpoint(other), sample).failure()).contains("inside.example");
       assertThat(wrong.requests()).isEmpty();
     }
+  }
+
+  @Test
+  void i13_few_tls_sessions_are_kept() throws Exception {
+    TestAuthority authority = TestAuthority.create("authority.example");
+    WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());
+    long before = tlsSessions();
+    try (WebhookClient strict = client(authority.trust());
+        WebhookReceiver receiver =
+            new WebhookReceiver(authority.issue("*.hosts.example").context())) {
+      for (int i = 0; i < 150; i++) {
+        String host = "h" + i + ".hosts.example";
+        dns.address(host, "127.0.0.1");
+        URI url = URI.create("https://" + host + ":" + receiver.url("/").getPort() + "/");
+        assertThat(strict.send(endpoint(url), sample).status()).isEqualTo(200);
+      }
+      assertThat(tlsSessions() - before).isBetween(1L, 100L);
+    }
+  }
+
+  /** Counts the sessions in the caches of Netty, which have no public size. */
+  private static long tlsSessions() throws JMException {
+    Object histogram =
+        ManagementFactory.getPlatformMBeanServer()
+            .invoke(
+                new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                "gcClassHistogram",
+                new Object[] {new String[0]},
+                new String[] {String[].class.getName()});
+    Matcher row =
+        Pattern.compile("(\\d+) +\\d+ +io\\.netty\\S+NativeSslSession\\s")
+            .matcher(histogram.toString());
+    return row.find() ? Long.parseLong(row.group(1)) : 0;
   }
 
   @Test
