@@ -160,7 +160,12 @@ public final class SingleSignOnCalls {
     }
     String secret = SessionCalls.cookieValue(context.request().headers(), COOKIE).orElse("");
     Optional<OpenIdClient.User> user =
-        client.finish(provider, secret, query.get("state", ""), query.get("code", ""));
+        client.finish(
+            provider,
+            secret,
+            query.get("state", ""),
+            query.get("code", ""),
+            context.clientAddress());
     if (user.isEmpty()) {
       return failed("expired");
     }

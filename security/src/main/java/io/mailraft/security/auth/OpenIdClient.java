@@ -43,6 +43,7 @@ import io.mailraft.config.value.TextForm;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -76,6 +77,12 @@ public final class OpenIdClient {
   /** Anybody can begin a sign-in, so the requests to the provider are limited (I13). */
   private static final int REQUESTS_MAX = 8;
 
+  /** Part of these requests for clients with a recent failure. */
+  private static final int AFTER_FAILURE_MAX = 2;
+
+  private static final Duration FAILURE_KEPT = Duration.ofMinutes(10);
+  private static final int FAILED_CLIENTS_MAX = 10_000;
+
   /** Each part of a sign-in is 32 random bytes in base64url. */
   private static final TextForm RANDOM = TextForm.of("A-Za-z0-9_-", 43, 43);
 
@@ -86,6 +93,18 @@ public final class OpenIdClient {
   private final Semaphore requests = new Semaphore(REQUESTS_MAX);
   private final Cache<URI, OIDCProviderMetadata> metadata =
       Caffeine.newBuilder().maximumSize(1).expireAfterWrite(METADATA_KEPT).build();
+  private final Semaphore afterFailure = new Semaphore(AFTER_FAILURE_MAX);
+  private final Cache<String, Boolean> failedNetworks =
+      Caffeine.newBuilder().maximumSize(FAILED_CLIENTS_MAX).expireAfterWrite(FAILURE_KEPT).build();
+
+  /** Failure of a sign-in for which its client is not responsible. */
+  private static final class BusyException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    BusyException() {
+      super("too many sign-ins are in progress");
+    }
+  }
 
   public OpenIdClient(SecretStore secrets) {
     this.secrets = secrets;
@@ -122,17 +141,26 @@ public final class OpenIdClient {
     CodeVerifier verifier = new CodeVerifier();
     Scope scope = new Scope("openid");
     settings.scopes().forEach(scope::add);
-    URI location =
-        new AuthenticationRequest.Builder(
-                ResponseType.CODE, scope, new ClientID(settings.clientId()), callback(settings))
-            .endpointURI(secure(provider(settings).getAuthorizationEndpointURI()))
-            .state(state)
-            .nonce(nonce)
-            .codeChallenge(verifier, CodeChallengeMethod.S256)
-            .build()
-            .toURI();
-    return new Begun(
-        location, String.join(".", state.getValue(), nonce.getValue(), verifier.getValue()));
+    try {
+      URI location =
+          new AuthenticationRequest.Builder(
+                  ResponseType.CODE, scope, new ClientID(settings.clientId()), callback(settings))
+              .endpointURI(secure(provider(settings).getAuthorizationEndpointURI()))
+              .state(state)
+              .nonce(nonce)
+              .codeChallenge(verifier, CodeChallengeMethod.S256)
+              .build()
+              .toURI();
+      return new Begun(
+          location, String.join(".", state.getValue(), nonce.getValue(), verifier.getValue()));
+    } catch (RuntimeException e) {
+      throw unusable(e);
+    }
+  }
+
+  /** The library throws unchecked exceptions for many invalid answers. */
+  private static IOException unusable(RuntimeException cause) {
+    return new IOException("cannot use the answer of the provider: " + cause, cause);
   }
 
   private static URI callback(OpenIdConnect settings) {
@@ -147,7 +175,8 @@ public final class OpenIdClient {
    * @return empty if this browser has not begun this sign-in
    * @throws IOException if the provider refuses the code, or its answer is invalid
    */
-  public Optional<User> finish(OpenIdConnect settings, String secret, String state, String code)
+  public Optional<User> finish(
+      OpenIdConnect settings, String secret, String state, String code, InetAddress client)
       throws IOException {
     List<String> parts = Splitter.on('.').limit(4).splitToList(secret);
     if (parts.size() != 3
@@ -156,9 +185,32 @@ public final class OpenIdClient {
         || code.isBlank()) {
       return Optional.empty();
     }
-    OIDCProviderMetadata provider = provider(settings);
+    // Only the provider can tell whether a code is invented.
+    String network = ClientNetwork.of(client);
+    boolean hasFailed = failedNetworks.getIfPresent(network) != null;
+    if (hasFailed && !afterFailure.tryAcquire()) {
+      throw new BusyException();
+    }
     try {
-      OIDCTokens tokens = tokens(settings, provider, code, new CodeVerifier(parts.get(2)));
+      return Optional.of(
+          authenticate(settings, code, new Nonce(parts.get(1)), new CodeVerifier(parts.get(2))));
+    } catch (IOException e) {
+      if (!(e instanceof BusyException)) {
+        failedNetworks.put(network, true);
+      }
+      throw e;
+    } finally {
+      if (hasFailed) {
+        afterFailure.release();
+      }
+    }
+  }
+
+  private User authenticate(OpenIdConnect settings, String code, Nonce nonce, CodeVerifier verifier)
+      throws IOException {
+    try {
+      OIDCProviderMetadata provider = provider(settings);
+      OIDCTokens tokens = tokens(settings, provider, code, verifier);
       // A token must have a signature with a public key of the provider.
       if (!(tokens.getIDToken().getHeader().getAlgorithm() instanceof JWSAlgorithm algorithm)
           || !JWSAlgorithm.Family.SIGNATURE.contains(algorithm)) {
@@ -170,10 +222,17 @@ public final class OpenIdClient {
                   new ClientID(settings.clientId()),
                   algorithm,
                   JWKSet.parse(get(provider.getJWKSetURI())))
-              .validate(tokens.getIDToken(), new Nonce(parts.get(1)));
-      return Optional.of(user(settings, provider, tokens, claims));
+              .validate(tokens.getIDToken(), nonce);
+      // The validator ignores this claim (Core 3.1.3.7).
+      Object party = claims.getClaim("azp");
+      if (party != null && !party.equals(settings.clientId())) {
+        throw new IOException("the ID token was issued to another client");
+      }
+      return user(settings, provider, tokens, claims);
     } catch (ParseException | java.text.ParseException | BadJOSEException | JOSEException e) {
       throw new IOException("invalid answer of the provider: " + e.getMessage(), e);
+    } catch (RuntimeException e) {
+      throw unusable(e);
     }
   }
 
@@ -309,7 +368,7 @@ public final class OpenIdClient {
         .getHeaderMap()
         .forEach((name, values) -> values.forEach(value -> built.header(name, value)));
     if (!requests.tryAcquire()) {
-      throw new IOException("too many sign-ins are in progress");
+      throw new BusyException();
     }
     try {
       return exchange(built.build());
