@@ -219,6 +219,7 @@ public final class ReportProcessor {
             .clearSenderDomain()
             .clearPriority()
             .clearUnsubscribeList()
+            .setForwardedReport(true)
             .setSigning(UNSIGNED)
             .build(),
         List.of(

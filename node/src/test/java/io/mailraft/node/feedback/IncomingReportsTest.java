@@ -4,11 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.grpc.GrpcClients;
+import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.AccountsGrpc;
+import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.GetKeyRotationRequest;
+import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.SecretsGrpc;
+import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetSecretRequest;
+import io.mailraft.api.admin.StatisticsGrpc;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
@@ -364,6 +372,73 @@ class IncomingReportsTest {
                 .lines())
         .hasSize(102)
         .endsWith("accepted", "451", "accepted");
+  }
+
+  /** Creates an account and returns its API key. */
+  private String addAccount(String name) throws IOException {
+    AccountsGrpc.AccountsBlockingStub accounts = adminStub(AccountsGrpc.AccountsBlockingStub.class);
+    var _ =
+        accounts.setAccount(
+            SetAccountRequest.newBuilder()
+                .setAccount(AccountInfo.newBuilder().setName(name).addRoles(Role.SEND))
+                .build());
+    return accounts
+        .addKey(AddKeyRequest.newBuilder().setAccount(name).setName("test").build())
+        .getSecret();
+  }
+
+  /** Sends a message with an API key, and returns its return path after the delivery. */
+  private String deliverAs(String key, String recipient) throws Exception {
+    String body =
+        "{\"from\":\"app@example.com\",\"to\":\"%s\",\"text\":\"x\"}".formatted(recipient);
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(http + "/v1/messages"))
+            .headers("Content-Type", "application/json", "Authorization", "Bearer " + key)
+            .POST(BodyPublishers.ofString(body))
+            .build();
+    assertThat(client.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(202);
+    Await.until(
+        TIMEOUT,
+        "delivery",
+        () -> sent.stream().anyMatch(message -> message.recipients().contains(recipient)));
+    return returnPath(recipient);
+  }
+
+  /**
+   * Returns the counts of an account after a further message, so that no earlier event is missing.
+   */
+  private DeliveryStatistics countsAfterNextMessage(String account, String key) throws Exception {
+    deliverAs(key, "next@" + account + ".example");
+    StatisticsGrpc.StatisticsBlockingStub statistics =
+        adminStub(StatisticsGrpc.StatisticsBlockingStub.class);
+    GetStatisticsRequest request = GetStatisticsRequest.newBuilder().setAccount(account).build();
+    Await.until(
+        TIMEOUT,
+        "the counts",
+        () -> statistics.getStatistics(request).getTotal().getSum().getDelivered() >= 2);
+    return statistics.getStatistics(request).getTotal().getSum();
+  }
+
+  @Test
+  void one_recipient_counts_as_one_complaint_and_one_bounce_at_most() throws Exception {
+    String key = addAccount("reported");
+    String path = deliverAs(key, "angry@reported.example");
+    for (int i = 0; i < 3; i++) {
+      assertThat(report("complaint", path, path)).startsWith("250 ");
+      assertThat(report("bounce", path, "angry@reported.example")).startsWith("250 ");
+    }
+    DeliveryStatistics counts = countsAfterNextMessage("reported", key);
+    assertThat(List.of(counts.getComplained(), counts.getBounced())).containsExactly(1L, 1L);
+  }
+
+  @Test
+  void replies_that_are_forwarded_to_an_account_do_not_count_as_its_mail() throws Exception {
+    String key = addAccount("answered");
+    String path = deliverAs(key, "away@answered.example");
+    for (int i = 0; i < 3; i++) {
+      assertThat(report("reply", path)).startsWith("250 ");
+    }
+    assertThat(countsAfterNextMessage("answered", key).getAccepted()).isEqualTo(2);
   }
 
   @Test

@@ -819,16 +819,21 @@ final class DeliveryTable {
             .setHost(report.getHost())
             .setAddressUnknown(report.getAddressUnknown())
             .setCategoryValue(report.getCategoryValue());
+    int kindBit = 1 << report.getKindValue();
     byte[] key = ShardKeys.delivery(delivery);
     byte[] row =
         before.toBuilder()
             .setReportToken(report.getToken())
+            .setCountedReports(before.getCountedReports() | kindBit)
             .setEvents(
                 addEvent(delivery, before, TimelineTable.kind(report.getKind()), event, batch))
             .build()
             .toByteArray();
     batch.put(ShardKeys.DELIVERY, key, row);
-    count(delivery, before, event, batch);
+    // Otherwise one recipient could send reports until a rule suspends the account.
+    if ((before.getCountedReports() & kindBit) == 0) {
+      count(delivery, before, event, batch);
+    }
     if (!isOpen(before.getState())) {
       timelines.endedChanged(before.getSerializedSize(), row.length);
     }

@@ -131,8 +131,11 @@ public final class CountJournal {
     if (tallies.size() >= TALLIES_MAX) {
       write(batch);
     }
-    // A notification is not mail of the account that it informs.
-    String account = envelope.hasNotification() ? "" : MessageOwner.of(envelope).orElse("");
+    // A notification or a forwarded report is not mail of the account that it informs.
+    String account =
+        envelope.hasNotification() || envelope.getForwardedReport()
+            ? ""
+            : MessageOwner.of(envelope).orElse("");
     return tallies.computeIfAbsent(
         new Key(
             account, envelope.getSenderDomain(), envelope.getTagsList(), zone, source, receiver),
