@@ -19,7 +19,6 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -195,35 +194,51 @@ final class LogFiles implements AutoCloseable {
   }
 
   /**
-   * Deletes files that are too old or too many, and compresses those that have ended.
+   * Compresses the files that have ended, and deletes those that are too old or too many.
    *
    * @param bytesMax size of all files above which the oldest ones are deleted
    * @return number of the files that were deleted before their time
    */
   int tidy(Duration keep, long bytesMax) throws IOException {
     Instant now = clock.instant();
+    try {
+      for (String name : names()) {
+        if (!name.equals(current)
+            && Files.exists(directory.resolve(name))
+            && !isRecent(name, now)) {
+          compress(directory.resolve(name));
+        }
+      }
+    } catch (IOException e) {
+      // The cause can be a full disk.
+      var _ = deleteOldest(now, keep, bytesMax);
+      throw e;
+    }
+    return deleteOldest(now, keep, bytesMax);
+  }
+
+  /** Returns whether a file is not compressed, and is too new for it. */
+  private boolean isRecent(String name, Instant now) throws IOException {
+    return Files.exists(directory.resolve(name))
+        && modified(name).filter(now.minus(UNCOMPRESSED_KEPT)::isAfter).isEmpty();
+  }
+
+  private int deleteOldest(Instant now, Duration keep, long bytesMax) throws IOException {
     long bytes = 0;
     int early = 0;
-    List<String> uncompressed = new ArrayList<>();
     for (String name : names().reversed()) {
       Optional<BasicFileAttributes> found = attributes(name);
-      if (found.isEmpty() || name.equals(current)) {
+      // Recent files can shrink 70 times. If they counted, one burst would delete the older files.
+      if (found.isEmpty() || name.equals(current) || isRecent(name, now)) {
         continue;
       }
-      Instant modified = found.get().lastModifiedTime().toInstant();
-      boolean isOld = modified.isBefore(now.minus(keep));
+      boolean isOld = found.get().lastModifiedTime().toInstant().isBefore(now.minus(keep));
       bytes += found.get().size();
       if (isOld || bytes > bytesMax) {
         early += isOld ? 0 : 1;
         Files.deleteIfExists(directory.resolve(name + GZIP));
         Files.deleteIfExists(directory.resolve(name));
-      } else if (modified.isBefore(now.minus(UNCOMPRESSED_KEPT))
-          && Files.exists(directory.resolve(name))) {
-        uncompressed.add(name);
       }
-    }
-    for (String name : uncompressed) {
-      compress(directory.resolve(name));
     }
     return early;
   }

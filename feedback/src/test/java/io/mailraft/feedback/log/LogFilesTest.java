@@ -111,6 +111,29 @@ class LogFilesTest {
   }
 
   @Test
+  void a_burst_of_lines_counts_with_its_compressed_size() throws Exception {
+    int bytesMax = 100_000;
+    write(line("1", "ada@example.net") + "\n");
+    write((line("2", "bob@example.net") + "\n").repeat(10_000));
+    LogFiles files = new LogFiles(directory, now::get);
+    assertThat(files.tidy(KEEP, bytesMax)).as("deleted before the compression").isZero();
+    now.updateAndGet(time -> time.plus(Duration.ofHours(1)));
+    assertThat(files.tidy(KEEP, bytesMax)).as("deleted when the compression is due").isZero();
+    assertThat(find("ada@example.net", 10).getLinesList()).hasSize(1);
+  }
+
+  @Test
+  void files_are_deleted_even_if_none_can_be_compressed() throws Exception {
+    write(line("1", "ada@example.net") + "\n");
+    Path file = paths().getFirst();
+    Files.createDirectories(directory.resolve("compressing.tmp/obstacle"));
+    now.updateAndGet(time -> time.plus(Duration.ofHours(1)));
+    assertThatThrownBy(() -> new LogFiles(directory, now::get).tidy(KEEP, 1))
+        .isInstanceOf(IOException.class);
+    assertThat(file).doesNotExist();
+  }
+
+  @Test
   void a_file_ends_at_its_size_and_with_the_day() throws Exception {
     try (LogFiles files = new LogFiles(directory, now::get)) {
       files.append(("x".repeat((int) LogFiles.FILE_BYTES) + "\n").getBytes(UTF_8));
