@@ -6,6 +6,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.queue.shard.row.StoredTexts;
 import java.util.HexFormat;
 
 /**
@@ -14,6 +15,7 @@ import java.util.HexFormat;
  */
 final class AddressHashes {
   private static final int HASH_BYTES = 16;
+  private static final int TEXT_CHARS_MAX = StoredTexts.OUTCOME_CHARS_MAX;
 
   /** Characters that end an address in a reply. */
   private static final CharMatcher DELIMITER =
@@ -40,7 +42,7 @@ final class AddressHashes {
 
   /**
    * Returns a text in which each word with an at sign, also as in a URL, is replaced like an
-   * address.
+   * address. The result is shortened like a stored reply, because hashes are longer than words.
    *
    * @param known addresses that the text can quote. Their local parts are removed if they are
    *     several words
@@ -57,7 +59,7 @@ final class AddressHashes {
       }
     }
     StringBuilder result = new StringBuilder();
-    for (int start = 0; start < text.length(); ) {
+    for (int start = 0; start < text.length() && result.length() <= TEXT_CHARS_MAX; ) {
       int found = DELIMITER.indexIn(text, start);
       int end = found < 0 ? text.length() : found;
       String word = text.substring(start, end);
@@ -65,6 +67,6 @@ final class AddressHashes {
       result.append(text, end, Math.min(end + 1, text.length()));
       start = end + 1;
     }
-    return result.toString();
+    return StoredTexts.shortened(result.toString(), TEXT_CHARS_MAX);
   }
 }

@@ -147,6 +147,11 @@ class LogFilesTest {
   }
 
   @Test
+  void i13_hashes_do_not_multiply_the_size_of_a_reply() {
+    assertThat(hashes.text("550 " + "a@ ".repeat(330))).hasSizeLessThanOrEqualTo(2_000);
+  }
+
+  @Test
   void addresses_in_a_reply_are_hashed() {
     assertThat(hashes.text("550 5.1.1 <Ada@example.net>: unknown; ask 'bob@example.net'."))
         .isEqualTo(
