@@ -98,8 +98,8 @@ public final class DomainCheck {
       findings.add(
           Finding.warn(
               "source",
-              "no source address: the mail leaves through a fixed host",
-              "Reverse DNS, HELO name and SPF depend on that host, and are not checked."));
+              "no source address: the zones of this domain have a fixed host, or no node has an address for them",
+              "Reverse DNS, HELO name and SPF are not checked. With a fixed host, they depend on this host. Otherwise, \"mailraft status\" shows the zones without a source."));
     }
     // In parallel, so that the check ends in time even if a name server does not answer.
     try (ExecutorService threads =
