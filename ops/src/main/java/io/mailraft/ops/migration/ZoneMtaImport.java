@@ -77,12 +77,18 @@ public final class ZoneMtaImport {
       }
       Map<String, Object> listener = new LinkedHashMap<>();
       listener.put("name", name);
-      listener.put(
-          "listen",
-          keys.text(path, "host").orElse("0.0.0.0") + ":" + keys.text(path, "port").orElse("2525"));
+      String host = keys.text(path, "host").orElse("0.0.0.0");
+      listener.put("listen", host + ":" + keys.text(path, "port").orElse("2525"));
       keys.number(path, "maxSize").ifPresent(size -> listener.put("maxMessageBytes", size));
       keys.number(path, "maxRecipients").ifPresent(count -> listener.put("maxRecipients", count));
-      if (keys.flag(path, "authentication", false)) {
+      boolean needsLogin = keys.flag(path, "authentication", false);
+      if (!needsLogin && !LOOPBACK.contains(host)) {
+        result.task(
+            "The listener "
+                + name
+                + " would serve everyone: set smtp.allow to the networks of its clients.");
+      }
+      if (needsLogin) {
         listener.put("auth", Map.of("required", true));
       } else if (keys.names("plugins").contains(ZoneMtaPlugins.HTTP_AUTH)) {
         // Otherwise the hook would make the listener require accounts.

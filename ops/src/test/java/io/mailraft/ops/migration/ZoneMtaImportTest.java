@@ -145,6 +145,25 @@ final class ZoneMtaImportTest {
   }
 
   @Test
+  void an_open_listener_beyond_loopback_gets_a_task_for_its_clients() throws Exception {
+    write(
+        "zonemta.toml",
+        """
+        [smtpInterfaces.open]
+        port = 25
+        [smtpInterfaces.local]
+        host = "127.0.0.1"
+        [smtpInterfaces.submission]
+        authentication = true
+        """);
+    assertThat(ZoneMtaImport.read(directory).tasks())
+        .filteredOn(task -> task.contains("smtp.allow"))
+        .singleElement()
+        .asString()
+        .startsWith("The listener open ");
+  }
+
+  @Test
   void json_is_read_and_errors_name_file_and_line() throws Exception {
     write("default.json", "{\"zones\": {\"default\": {\"connections\": 7}}}");
     assertThat(ZoneMtaImport.read(directory).clusterYaml()).contains("connections: 7");
