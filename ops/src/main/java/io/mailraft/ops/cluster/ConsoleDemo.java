@@ -39,6 +39,7 @@ public final class ConsoleDemo implements AutoCloseable {
   public static final String RECIPIENT = "ada@office.example";
 
   private static final int NODES = 3;
+  private static final int DAYS_PER_LINE = 3;
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** Of 100 recipients of the careless account, and of any account. */
@@ -98,6 +99,10 @@ public final class ConsoleDemo implements AutoCloseable {
                 .addAllSamples(figures.day(daysAgo, ids))
                 .build(),
             TIMEOUT);
+        int days = SampleFigures.DAYS - daysAgo + 1;
+        if (days % DAYS_PER_LINE == 0) {
+          progress.accept(days + " of " + SampleFigures.DAYS + " days added");
+        }
       }
       apply(admin, "");
     }

@@ -235,10 +235,10 @@ public final class NodeProcess {
     try {
       return ready.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      throw new IOException(id + " was not ready; see " + errorLog(), e);
+      throw new IOException(e.getCause().getMessage(), e);
     } catch (TimeoutException e) {
       throw new TimeoutException(
-          id + " was not ready within " + timeout.toMillis() + " ms; see " + errorLog());
+          id + " was not ready within " + timeout.toMillis() + " ms: " + lastLines());
     }
   }
 
