@@ -8,6 +8,9 @@ import com.google.common.base.Splitter;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.mailraft.api.admin.AccountsGrpc;
+import io.mailraft.api.admin.ListSessionsRequest;
+import io.mailraft.api.admin.SessionInfo;
 import io.mailraft.node.rig.RelayNode;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
@@ -216,6 +219,28 @@ class HostileSignOnTest {
       })
   void a_token_must_be_issued_to_this_client(String claims, String location) throws Exception {
     assertThat(signIn("'sub': 'ann', " + claims)).isEqualTo(location);
+  }
+
+  @Test
+  void i12_an_unverified_address_is_not_the_name_of_a_user() throws Exception {
+    for (String claims :
+        List.of(
+            "'email': 'ann@example.com', 'email_verified': true",
+            "'email': 'boss@example.com', 'email_verified': false",
+            "'email': 'boss@example.com', 'email_verified': 'false'")) {
+      answers.remove("/token");
+      assertThat(signIn(CLAIMS + ", " + claims)).isEqualTo(SIGNED_IN);
+    }
+    assertThat(
+            node.admin()
+                .call(
+                    AccountsGrpc.getListSessionsMethod(),
+                    ListSessionsRequest.getDefaultInstance(),
+                    TIMEOUT)
+                .getSessionsList())
+        .extracting(SessionInfo::getAccount)
+        .anyMatch(name -> name.contains("ann@"))
+        .noneMatch(name -> name.contains("boss"));
   }
 
   @Test

@@ -53,7 +53,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
@@ -291,9 +290,10 @@ public final class OpenIdClient {
     }
     claims.putAll(idToken);
     String subject = idToken.getSubject().getValue();
+    // Some providers send this claim as a string.
     boolean isUnverified =
         settings.nameClaim().equals("email")
-            && Objects.equals(claims.getClaim("email_verified"), false);
+            && String.valueOf(claims.getClaim("email_verified")).equalsIgnoreCase("false");
     String name =
         claims.getClaim(settings.nameClaim()) instanceof String text
                 && !text.isBlank()
