@@ -220,6 +220,19 @@ class LeaseExpirerTest {
     assertThat(live()).isFalse();
   }
 
+  /** The expirer is not started, so it first sees the lease in the state. */
+  @Test
+  void i5_an_unknown_lease_gets_a_full_term() {
+    LeaseExpirer expirer = new LeaseExpirer(group, stateMachine, nanos::get);
+    expirer.leading(1);
+    advance(TERM.multipliedBy(10));
+    join();
+    expirer.expireLeases();
+    advance(TERM.minusMillis(1));
+    expirer.expireLeases();
+    assertThat(live()).isTrue();
+  }
+
   private static Record renewal(long epoch) {
     return Record.newBuilder()
         .setRenew(

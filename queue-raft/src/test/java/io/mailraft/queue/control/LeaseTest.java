@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.ExpireLease;
+import io.mailraft.api.log.GrantSlots;
+import io.mailraft.api.log.GrantedSlots;
 import io.mailraft.api.log.JoinNode;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.NodeAddresses;
@@ -14,6 +16,8 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LeaseTest {
@@ -61,6 +65,19 @@ class LeaseTest {
             .setExpireLease(
                 ExpireLease.newBuilder()
                     .setLease(LeaseRef.newBuilder().setNode(node).setEpoch(epoch))));
+  }
+
+  private static Record.Builder grant(long epoch, long firstNanos) {
+    return Record.newBuilder()
+        .setGrantSlots(
+            GrantSlots.newBuilder()
+                .addGrants(
+                    GrantedSlots.newBuilder()
+                        .setCounter("example.com")
+                        .setEpoch(epoch)
+                        .setFirstNanos(firstNanos)
+                        .setSpacingNanos(10)
+                        .setCount(5)));
   }
 
   @Test
@@ -119,6 +136,47 @@ class LeaseTest {
     assertThat(node("a").live()).isFalse();
     assertThat(renew(0, epoch)).isInstanceOf(ApplyResult.Refused.class);
     assertThat(join("a", 1)).isGreaterThan(epoch);
+  }
+
+  /** Nodes that join in one log entry get the same epoch. */
+  @Test
+  void i5_a_node_neither_renews_nor_loses_the_lease_of_another_node() {
+    long epoch = join("a", 1);
+    join("b", 1);
+    assertThat(renew(1, epoch)).isInstanceOf(ApplyResult.Refused.class);
+    expire(1, epoch);
+    assertThat(node("a").live()).isTrue();
+  }
+
+  /** Otherwise the lease of a dead node would never expire, and its mail would stay claimed. */
+  @Test
+  void a_renewal_counts_once() {
+    long epoch = join("a", 1);
+    List<ControlStateMachine.Renewal> renewals = new ArrayList<>();
+    stateMachine.onRenewal(renewals::add);
+    renew(0, epoch);
+    apply(grant(epoch, 0));
+    assertThat(renewals).hasSize(1);
+  }
+
+  @Test
+  void i7_slots_are_announced_once_and_only_for_a_live_lease() {
+    long epoch = join("a", 1);
+    List<Long> announced = new ArrayList<>();
+    stateMachine.onSends(
+        decision -> decision.getGrantsList().forEach(each -> announced.add(each.getFirstNanos())));
+    apply(grant(epoch, 100));
+    expire(0, epoch);
+    apply(grant(epoch, 200));
+    assertThat(announced).containsExactly(100L);
+  }
+
+  @Test
+  void i7_granted_slots_stay_granted_after_a_load() {
+    apply(grant(join("a", 1), 100));
+    ControlStateMachine loaded = new ControlStateMachine();
+    loaded.load(store);
+    assertThat(loaded.slots().next("example.com")).hasValue(150);
   }
 
   @Test

@@ -77,6 +77,41 @@ final class NodeSlotsTest {
   }
 
   @Test
+  void i7_each_slot_of_several_grants_is_used_once() {
+    lateness = 10_000;
+    await(List.of(DOMAIN), 10);
+    List<SlotRequest> repeated = until(1100);
+    give(repeated.getFirst(), 1200, 10, 2);
+    give(repeated.getLast(), 1300, 10, 3);
+    until(3000);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 3)).isEqualTo(3);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 10)).isEqualTo(2);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 10)).isZero();
+  }
+
+  @Test
+  void returned_slots_are_used_once_and_before_granted_ones() {
+    await(List.of(DOMAIN), 2);
+    give(until(20).getFirst(), 100, 10, 2);
+    until(200);
+    nodeSlots.giveBack(DOMAIN, 2);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 3)).isEqualTo(3);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 10)).isEqualTo(1);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 10)).isZero();
+  }
+
+  @Test
+  void slots_end_with_the_lease_and_waiting_mail_tries_again() {
+    await(List.of(DOMAIN), 2);
+    give(until(20).getFirst(), 200, 10, 2);
+    nodeSlots.reset();
+    until(21);
+    assertThat(callbackTimes).hasSize(1);
+    until(300);
+    assertThat(nodeSlots.take(List.of(DOMAIN), 2)).isZero();
+  }
+
+  @Test
   void missing_slots_are_requested_every_half_second() {
     await(List.of(DOMAIN), 10);
     List<SlotRequest> first = until(20);

@@ -8,6 +8,7 @@ import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.Record;
+import io.mailraft.config.value.Rate;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
@@ -20,6 +21,25 @@ final class SlotGranterTest {
   private long now = 1;
   private final ThrottleClock clock = new ThrottleClock(() -> now);
   private final SlotTable table = new SlotTable(clock);
+
+  @Test
+  void i7_a_request_is_decided_once_and_by_a_clock_that_only_the_leader_announces() {
+    table.load(new MemoryStore(List.of(SlotTable.SLOTS, SlotTable.CLOCK)));
+    SlotSpacing spacing = SlotSpacing.of(Rate.parse("10/second"), 11);
+    SlotGranter granter = new SlotGranter(table, clock, _ -> Optional.of(spacing));
+    granter.add(
+        RequestSlots.newBuilder()
+            .addRequests(SlotRequest.newBuilder().setCounter("example.com").setSends(1))
+            .build(),
+        now);
+    assertThat(granter.waits()).isTrue();
+    GrantSlots decision = granter.decide(now).orElseThrow().getGrantSlots();
+    assertThat(decision.getGrantsCount()).isEqualTo(1);
+    assertThat(decision.getClockId()).isEqualTo(clock.time().orElseThrow().getClockId());
+    assertThat(granter.waits()).isFalse();
+    granter.close();
+    assertThat(clock.time()).isEmpty();
+  }
 
   @Test
   void a_decision_that_only_deletes_counters_is_logged() {

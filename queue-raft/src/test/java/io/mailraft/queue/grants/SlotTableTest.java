@@ -63,6 +63,12 @@ final class SlotTableTest {
   }
 
   @Test
+  void i7_the_gap_after_a_grant_stays_free() {
+    apply(GrantSlots.newBuilder().addGrants(grant("a", 100, 5).setGapNanos(30)));
+    assertThat(table.next("a")).hasValue(180);
+  }
+
+  @Test
   void a_node_without_a_lease_gets_no_slots_and_uses_up_none() {
     assertThat(
             apply(GrantSlots.newBuilder().setClockNanos(5).addGrants(grant("a", 0, 5).setEpoch(6)))
