@@ -34,9 +34,12 @@ import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
+import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.queue.model.MessageId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /**
@@ -45,6 +48,7 @@ import java.util.Random;
  */
 final class RandomLog {
   private static final int MESSAGES = 12;
+  private static final int RECENT_MESSAGES = 6;
   private static final int NODES = 3;
   private static final int CLAIMS = 5;
   private static final int KEYS = 6;
@@ -55,7 +59,11 @@ final class RandomLog {
   private long stampMillis = 1_000_000;
   private long nextStem = 1;
   private final List<MessageId> ids = new ArrayList<>();
+  private final List<MessageId> stored = new ArrayList<>();
   private final List<ClaimDeliveries> claims = new ArrayList<>();
+
+  /** Newest fence of each node. A claim succeeds only with the epoch of a live one. */
+  private final Map<Integer, FenceNode> fences = new HashMap<>();
 
   RandomLog(long seed) {
     random = new Random(seed);
@@ -72,29 +80,30 @@ final class RandomLog {
 
   private Record record() {
     Record.Builder record = Record.newBuilder();
+    int node = node();
+    if (!fences.getOrDefault(node, FenceNode.getDefaultInstance()).getLive()
+        && random.nextInt(4) == 0) {
+      return record.setFence(fence(node, epoch(node) + 1, true)).build();
+    }
     return switch (random.nextInt(30)) {
       case 0, 1, 2 -> record.setStoreMessage(message()).build();
       case 3, 4 -> record.setStoreChunk(chunk()).build();
       case 5 ->
           record.setDropUploads(DropUploads.newBuilder().addIds(anyId().toByteString())).build();
-      case 6, 7, 8 -> record.setClaim(claim()).build();
-      case 9, 10, 11 -> record.setOutcomes(outcomes()).build();
+      case 6, 7, 8 -> record.setClaim(claim(node)).build();
+      case 9, 10, 11 -> record.setOutcomes(outcomes(node)).build();
       case 12 ->
           record
               .setReturnClaims(
                   ReturnClaims.newBuilder()
-                      .setNode(node())
-                      .setEpoch(epoch())
+                      .setNode(node)
+                      .setEpoch(epoch(node))
                       .addAllDeliveries(refs()))
               .build();
       case 13 -> record.setRequeue(RequeueDue.newBuilder().addAllDeliveries(refs())).build();
       case 14 ->
           record
-              .setFence(
-                  FenceNode.newBuilder()
-                      .setNode(node())
-                      .setEpoch(epoch())
-                      .setLive(random.nextInt(4) > 0))
+              .setFence(fence(node, epoch(node) + random.nextInt(2), random.nextInt(4) > 0))
               .build();
       case 15, 28, 29 -> record.setOperation(operation()).build();
       case 16 ->
@@ -163,13 +172,14 @@ final class RandomLog {
   }
 
   private DeliveryOperation operation() {
-    OperationKind kind = OperationKind.forNumber(1 + random.nextInt(7));
+    OperationKind kind = OperationKind.forNumber(1 + random.nextInt(8));
     return DeliveryOperation.newBuilder()
         .setKind(kind)
         .setReason("by the operator")
         .setNotify(random.nextBoolean())
         .setText(kind == OperationKind.BOUNCE ? "554 5.7.1 Not wanted" : "")
         .setZone(kind == OperationKind.MOVE ? ZONES[random.nextInt(ZONES.length)] : "")
+        .setPriorityValue(kind == OperationKind.PRIORITIZE ? 1 + random.nextInt(3) : 0)
         .addAllDeliveries(refs())
         .build();
   }
@@ -203,9 +213,20 @@ final class RandomLog {
     return 1 + random.nextInt(NODES);
   }
 
-  /** Returns one of two epochs, which grow slowly with time. */
-  private long epoch() {
-    return stampMillis / 20_000 + random.nextInt(2);
+  /** Returns the newest epoch of a node, or sometimes the one before. */
+  private long epoch(int node) {
+    long newest = fences.getOrDefault(node, FenceNode.getDefaultInstance()).getEpoch();
+    return Math.max(0, random.nextInt(8) == 0 ? newest - 1 : newest);
+  }
+
+  private FenceNode fence(int node, long epoch, boolean live) {
+    FenceNode fence = FenceNode.newBuilder().setNode(node).setEpoch(epoch).setLive(live).build();
+    fences.merge(
+        node,
+        fence,
+        (before, _) ->
+            epoch > before.getEpoch() || (epoch == before.getEpoch() && !live) ? fence : before);
+    return fence;
   }
 
   private MessageId anyId() {
@@ -222,6 +243,10 @@ final class RandomLog {
 
   private StoreMessage message() {
     MessageId id = anyId();
+    stored.add(id);
+    if (stored.size() > RECENT_MESSAGES) {
+      stored.removeFirst();
+    }
     boolean large = random.nextInt(3) == 0;
     StoreMessage.Builder message = StoreMessage.newBuilder().setId(id.toByteString());
     message
@@ -258,6 +283,9 @@ final class RandomLog {
               .setAddress("r" + seq + "@" + domain(id, seq))
               .setZone(zone(id))
               .setNotify(random.nextInt(10) == 0 ? "SUCCESS" : "")
+              .setHeld(random.nextInt(15) == 0 ? "by a rule" : "")
+              .setDiscarded(random.nextInt(30) == 0 ? "by a rule" : "")
+              .setEnded(seq > 1 && random.nextInt(30) == 0 ? DeliveryState.END_DELIVERED_VALUE : 0)
               .setDomain(domain(id, seq)));
     }
     return message.build();
@@ -292,8 +320,11 @@ final class RandomLog {
   private List<DeliveryRef> refs() {
     List<DeliveryRef> refs = new ArrayList<>();
     for (int count = 1 + random.nextInt(6); count > 0; count--) {
-      MessageId id = anyId();
-      int seq = 1 + random.nextInt(4);
+      MessageId id =
+          stored.isEmpty() || random.nextInt(4) == 0
+              ? anyId()
+              : stored.get(random.nextInt(stored.size()));
+      int seq = 1 + random.nextInt(random.nextBoolean() ? 2 : 4);
       refs.add(
           DeliveryRef.newBuilder()
               .setId(id.toByteString())
@@ -305,11 +336,11 @@ final class RandomLog {
     return refs;
   }
 
-  private ClaimDeliveries claim() {
+  private ClaimDeliveries claim(int node) {
     ClaimDeliveries claim =
         ClaimDeliveries.newBuilder()
-            .setNode(node())
-            .setEpoch(epoch())
+            .setNode(node)
+            .setEpoch(epoch(node))
             .addAllDeliveries(refs())
             .build();
     claims.add(claim);
@@ -320,7 +351,7 @@ final class RandomLog {
   }
 
   /** Returns outcomes, mostly of claimed deliveries by the node that claimed them. */
-  private Outcomes outcomes() {
+  private Outcomes outcomes(int node) {
     if (!claims.isEmpty() && random.nextInt(4) > 0) {
       ClaimDeliveries claim = claims.get(random.nextInt(claims.size()));
       Outcomes.Builder outcomes =
@@ -332,7 +363,7 @@ final class RandomLog {
       }
       return outcomes.build();
     }
-    Outcomes.Builder outcomes = Outcomes.newBuilder().setNode(node()).setEpoch(epoch());
+    Outcomes.Builder outcomes = Outcomes.newBuilder().setNode(node).setEpoch(epoch(node));
     for (int count = 1 + random.nextInt(5); count > 0; count--) {
       outcomes.addOutcomes(outcome(anyId().toByteString(), 1 + random.nextInt(4)));
     }

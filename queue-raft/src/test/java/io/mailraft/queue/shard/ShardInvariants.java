@@ -219,7 +219,12 @@ final class ShardInvariants {
                     DeliveryCounts.ZERO;
               };
           if (!one.equals(DeliveryCounts.ZERO)) {
-            counted.merge(Lane.of(row), one, DeliveryCounts::plus);
+            // A claim stays in its lane if the delivery gets another priority.
+            Lane lane =
+                claimed
+                    ? stateMachine.claims().get(ShardKeys.lastDelivery(key)).lane()
+                    : Lane.of(row);
+            counted.merge(lane, one, DeliveryCounts::plus);
           }
           return true;
         });

@@ -155,6 +155,28 @@ class ShardStateMachinePropertyTest {
     }
   }
 
+  /** A claim that a replica forgets would never be returned, and its mail would stay forever. */
+  @Test
+  void i2_i10_a_restarted_replica_knows_all_claims_and_their_operations() {
+    int withOperation = 0;
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      Replica replica = new Replica();
+      List<Entry> log = log(seed);
+      for (int i = 0; i < log.size(); i++) {
+        replica.apply(log.get(i), i);
+        if (log.get(i).getRecords(0).hasOperation()) {
+          ShardStateMachine restarted =
+              new Replica(replica.store, UnaryOperator.identity()).stateMachine;
+          assertThat(restarted.claims()).isEqualTo(replica.stateMachine.claims());
+          assertThat(restarted.claimsWithOperation())
+              .isEqualTo(replica.stateMachine.claimsWithOperation());
+          withOperation += restarted.claimsWithOperation().size();
+        }
+      }
+    }
+    assertThat(withOperation).as("claims with an operation").isGreaterThan(SEEDS);
+  }
+
   @Test
   void random_logs_reach_every_state() {
     EnumSet<DeliveryState> reached = EnumSet.noneOf(DeliveryState.class);

@@ -143,10 +143,15 @@ final class TimelineInvariants {
       assertThat(ends.getFirst().getStampMillis()).isEqualTo(row.getLastMillis());
     }
     // A delivery that was deferred from the start has no event yet.
-    if (row.getState() == DeliveryState.DELIVERY_DEFERRED && !events.isEmpty()) {
-      assertThat(events.getLast().getKind())
+    List<StoredEvent> moves =
+        events.stream().filter(event -> event.getKind() != EventKind.EVENT_PRIORITIZED).toList();
+    // A delivery that is released before its time is deferred again.
+    if (row.getState() == DeliveryState.DELIVERY_DEFERRED
+        && !moves.isEmpty()
+        && moves.getLast().getKind() != EventKind.EVENT_RELEASED) {
+      assertThat(moves.getLast().getKind())
           .isIn(EventKind.EVENT_DEFERRED, EventKind.EVENT_RESCHEDULED, EventKind.EVENT_REROUTED);
-      assertThat(events.getLast().getNextMillis()).isEqualTo(row.getNextMillis());
+      assertThat(moves.getLast().getNextMillis()).isEqualTo(row.getNextMillis());
     }
     long attempts = events.stream().filter(event -> event.getNumber() > 0).count();
     assertThat(attempts).as("attempts of %s", delivery).isEqualTo(row.getAttempts());
