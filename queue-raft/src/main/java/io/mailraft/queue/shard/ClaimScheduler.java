@@ -22,6 +22,7 @@ import io.mailraft.queue.shard.claim.ShardEvents;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.store.ReadView;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -343,7 +345,10 @@ final class ClaimScheduler implements ShardEvents {
     try {
       Map<Integer, ClaimDeliveries.Builder> plans = new LinkedHashMap<>();
       try {
-        int left = PLAN_MAX - planReassignments(plans);
+        for (Reassignments.Reassignment expired : reassignments.takeExpired()) {
+          requeue(expired.lane(), expired.delivery());
+        }
+        int left = PLAN_MAX - planReassignments(rotation::isOwedTurn, PLAN_MAX, plans);
         updateAvoidedNodes();
         for (LaneRotation.Zone zone : List.copyOf(rotation.zones().values())) {
           left -= planLimited(zone, left, plans);
@@ -351,6 +356,8 @@ final class ClaimScheduler implements ShardEvents {
           // Open lanes may have moved to limited groups.
           left -= planLimited(zone, left, plans);
         }
+        // Room that the rotation has not used.
+        var _ = planReassignments(_ -> false, left, plans);
       } catch (RuntimeException e) {
         plans.values().forEach(plan -> releaseProposals(plan.build()));
         throw e;
@@ -361,17 +368,21 @@ final class ClaimScheduler implements ShardEvents {
     }
   }
 
-  private int planReassignments(Map<Integer, ClaimDeliveries.Builder> plans) {
-    for (Reassignments.Reassignment expired : reassignments.takeExpired()) {
-      requeue(expired.lane(), expired.delivery());
+  private int planReassignments(
+      Predicate<Lane> yields, int limit, Map<Integer, ClaimDeliveries.Builder> plans) {
+    if (limit <= 0 || !reassignments.any()) {
+      return 0;
     }
-    int[] planned = {0};
+    List<Lane> planned = new ArrayList<>();
     reassignments.assign(
+        yields,
         one -> {
           propose(plans, one.node(), nodes.of(one.node()), one.lane(), one.delivery());
-          return ++planned[0] < PLAN_MAX;
+          planned.add(one.lane());
+          return planned.size() < limit;
         });
-    return planned[0];
+    planned.forEach(rotation::onReassigned);
+    return planned.size();
   }
 
   /** Plans the lanes that all nodes have limited. A group is parked if no node has room for it. */

@@ -2,16 +2,20 @@ package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
+import io.mailraft.api.link.DomainLimit;
 import io.mailraft.api.link.Reason;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.FenceNode;
 import io.mailraft.api.log.Others;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Outcomes;
+import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.ReplyCategory;
@@ -38,6 +42,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deliveries that must be sent from a source of another node, or that a node cannot send. */
 class RedirectTest {
@@ -102,12 +109,17 @@ class RedirectTest {
   }
 
   private MessageId store(String zone) {
+    return store(zone, Envelope.newBuilder());
+  }
+
+  private MessageId store(String zone, Envelope.Builder envelope) {
     MessageId id = new MessageId(stem++, 0);
     apply(
         Record.newBuilder()
             .setStoreMessage(
                 StoreMessage.newBuilder()
                     .setId(id.toByteString())
+                    .setEnvelope(envelope)
                     .setBody(ByteString.copyFromUtf8("x"))
                     .addRecipients(
                         Recipient.newBuilder()
@@ -267,6 +279,75 @@ class RedirectTest {
             .setRequeue(
                 RequeueDue.newBuilder()
                     .addDeliveries(DeliveryRef.newBuilder().setId(id.toByteString()).setSeq(1))));
+  }
+
+  /** Lets the first node take all mail and return it. The second one then takes one at a time. */
+  private void returnAllMail(boolean throttled) {
+    attach(ONE, 1000);
+    List<MessageId> claimed = claimOnce().get(ONE);
+    DomainLimit limit =
+        DomainLimit.newBuilder().setZone("default").setDomain("a.example").setClaims(1).build();
+    scheduler.attach(
+        TWO, EPOCH, Map.of("default", 1), throttled ? List.of(limit) : List.of(), session);
+    claimed.forEach(id -> unfit(ONE, id));
+    scheduler.followSickNodes(Map.of(ONE, Set.of("default")));
+  }
+
+  private List<MessageId> deliverOnSecondNode(int count) {
+    List<MessageId> sent = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      MessageId id = Iterables.getOnlyElement(claimOnce().get(TWO));
+      outcome(TWO, id, Outcome.newBuilder().setKind(OutcomeKind.DELIVERED));
+      sent.add(id);
+    }
+    return sent;
+  }
+
+  private List<MessageId> campaign(Envelope.Builder envelope) {
+    return IntStream.range(0, 100).mapToObj(_ -> store("default", envelope)).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, login, PRIORITY_NORMAL, false",
+    "true, login, PRIORITY_NORMAL, true",
+    "true, news, PRIORITY_HIGH, false",
+    "true, news, PRIORITY_HIGH, true",
+    "false, login, PRIORITY_NORMAL, false",
+    "false, news, PRIORITY_HIGH, true"
+  })
+  void i15_a_login_code_does_not_wait_for_a_campaign_that_a_sick_node_has_returned(
+      boolean throttled, String account, QueuePriority priority, boolean returnedToo) {
+    Envelope.Builder news = Envelope.newBuilder().setUser("news");
+    Envelope.Builder login = Envelope.newBuilder().setUser(account).setPriority(priority);
+    campaign(news);
+    returnAllMail(throttled);
+    deliverOnSecondNode(3);
+    MessageId code;
+    if (returnedToo) {
+      scheduler.followSickNodes(Map.of());
+      code = store("default", login);
+      Map<Integer, List<MessageId>> claimed = claimOnce();
+      assertThat(claimed.get(ONE)).containsExactly(code);
+      unfit(ONE, code);
+      outcome(
+          TWO, claimed.get(TWO).getFirst(), Outcome.newBuilder().setKind(OutcomeKind.DELIVERED));
+    } else {
+      campaign(news);
+      code = store("default", login);
+    }
+    assertThat(deliverOnSecondNode(6)).contains(code);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"news", "shop"})
+  void i14_returned_mail_keeps_half_of_the_turns_and_all_before_its_own_sender(String account) {
+    List<MessageId> returned = campaign(Envelope.newBuilder().setUser("news"));
+    returnAllMail(true);
+    campaign(Envelope.newBuilder().setUser(account));
+    assertThat(deliverOnSecondNode(40))
+        .filteredOn(returned::contains)
+        .hasSize(account.equals("news") ? 40 : 20);
   }
 
   @Test
@@ -518,12 +599,12 @@ class RedirectTest {
     }
     List<Lane> taken = new ArrayList<>();
     nodes.room.add(lanes.get(5));
-    reassignments.assign(one -> taken.add(one.lane()));
+    reassignments.assign(_ -> false, one -> taken.add(one.lane()));
     assertThat(taken).containsExactly(lanes.get(5));
     // At the end of the rotation, but known to have room.
     nodes.room.add(lanes.get(99));
     reassignments.moveToFront(TWO, LimitScope.ofDomain(lanes.get(99)));
-    reassignments.assign(one -> taken.add(one.lane()));
+    reassignments.assign(_ -> false, one -> taken.add(one.lane()));
     assertThat(taken).containsExactly(lanes.get(5), lanes.get(99));
     assertThat(reassignments.takeExpired()).isEmpty();
     nodes.mayClaim.remove(TWO);

@@ -32,6 +32,9 @@ public final class LaneRotation {
     private final Optional<LimitScope> scope;
     private final FairQueue<Lane> lanes = new FairQueue<>();
 
+    /** Whether reassigned deliveries have used room since the last turn of a lane. */
+    private boolean isOwedTurn;
+
     private Group(Optional<LimitScope> scope) {
       this.scope = scope;
     }
@@ -121,6 +124,37 @@ public final class LaneRotation {
   public void onTurn(Group group, Lane lane, int claims) {
     group.lanes.onSent(lane.flow(), weight(lane), claims);
     group.lanes.moveLast(lane);
+    if (claims > 0) {
+      group.isOwedTurn = false;
+    }
+  }
+
+  /** Called after {@link Reassignments} of a lane were proposed, outside of the rotation. */
+  public void onReassigned(Lane lane) {
+    competitors(lane).ifPresent(group -> group.isOwedTurn = true);
+  }
+
+  /**
+   * Returns whether the rotation goes before the {@link Reassignments} of a lane. The two alternate
+   * while another tenant or priority waits for the same room. Otherwise the backlog that a sick
+   * node has returned would delay all other mail (I15).
+   */
+  public boolean isOwedTurn(Lane lane) {
+    return competitors(lane).filter(group -> group.isOwedTurn).stream()
+        .flatMap(group -> group.lanes.heads(2).stream())
+        .map(Lane::flow)
+        .anyMatch(
+            other ->
+                other.priority() != lane.flow().priority()
+                    || !other.sender().tenant().equals(lane.flow().sender().tenant()));
+  }
+
+  /** Returns the group to which a lane would belong, if it exists. */
+  private Optional<Group> competitors(Lane lane) {
+    Optional<LimitScope> scope = limitOf.apply(lane);
+    return scope.isPresent()
+        ? scope.map(limited::get)
+        : Optional.ofNullable(zones.get(lane.zone())).map(zone -> zone.open);
   }
 
   /** Removes a lane that has no queued deliveries left. */

@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard.claim;
 
 import io.mailraft.api.log.Others;
+import io.mailraft.config.flow.FairQueue;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import java.time.Duration;
@@ -34,12 +35,15 @@ import java.util.stream.Collectors;
  * deferral. A new leader does not know earlier returns, so a node may have to return a delivery
  * again.
  *
+ * <p>The lanes that wait for one node and domain take turns (I15). {@link LaneRotation#isOwedTurn}
+ * keeps them from delaying other mail.
+ *
  * <p>A node that gets no answer from the receiver <em>hands the delivery over</em> to one other
  * node. That node cannot pass it on, so a receiver that is down is not tried by every node.
  *
- * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, and by node and lane. The whole
- * queue is checked once a second, otherwise only its head. One plan checks only a few lanes for
- * which a node has no room.
+ * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, and by node, domain and lane. The
+ * whole queue is checked once a second, otherwise only its head. One plan checks only a few lanes
+ * for which a node has no room.
  */
 public final class Reassignments {
   /**
@@ -120,6 +124,41 @@ public final class Reassignments {
     private boolean last;
   }
 
+  /** Deliveries that wait for one node, and go to one domain. */
+  private static final class DomainQueue {
+    /** Tenants have equal weights here, because deliveries stay for a short time. */
+    private final FairQueue<Lane> turns = new FairQueue<>();
+
+    private final Map<Lane, LinkedHashMap<DeliveryId, Reassignment>> lanes = new HashMap<>();
+
+    void add(Reassignment one) {
+      turns.add(one.lane(), one.lane().flow(), 1);
+      lanes.computeIfAbsent(one.lane(), _ -> new LinkedHashMap<>()).put(one.delivery(), one);
+    }
+
+    /** Removes a delivery, and returns whether none is left. */
+    boolean remove(Reassignment one) {
+      Map<DeliveryId, Reassignment> deliveries = lanes.get(one.lane());
+      if (deliveries != null && deliveries.remove(one.delivery()) != null && deliveries.isEmpty()) {
+        lanes.remove(one.lane());
+        turns.remove(one.lane());
+      }
+      return lanes.isEmpty();
+    }
+
+    /** Counts the turn of the next lane that can go, and returns its oldest delivery. */
+    Optional<Reassignment> next(Predicate<Lane> canGo) {
+      for (Lane lane : turns.heads(MISSES_MAX)) {
+        turns.moveLast(lane);
+        if (canGo.test(lane)) {
+          turns.onSent(lane.flow(), 1, 1);
+          return Optional.ofNullable(lanes.get(lane)).map(all -> all.firstEntry().getValue());
+        }
+      }
+      return Optional.empty();
+    }
+  }
+
   private final Nodes nodes;
   private final LongSupplier nanoClock;
   private final Map<DeliveryId, Request> requests = new HashMap<>();
@@ -128,8 +167,7 @@ public final class Reassignments {
   /** Waiting deliveries, the earliest deadline first. */
   private final LinkedHashMap<DeliveryId, Reassignment> waiting = new LinkedHashMap<>();
 
-  private final Map<Integer, LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>>>
-      byNode = new HashMap<>();
+  private final Map<Integer, LinkedHashMap<LimitScope, DomainQueue>> byNode = new HashMap<>();
 
   /** A node that has handed deliveries of a zone over. */
   private record Origin(int node, String zone) {}
@@ -221,8 +259,8 @@ public final class Reassignments {
     waiting.put(delivery, reassignment);
     byNode
         .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
-        .computeIfAbsent(LimitScope.ofSender(lane), key -> new LinkedHashMap<>())
-        .put(delivery, reassignment);
+        .computeIfAbsent(LimitScope.ofDomain(lane), _ -> new DomainQueue())
+        .add(reassignment);
     any = true;
     return true;
   }
@@ -302,18 +340,14 @@ public final class Reassignments {
     Reassignment reassignment = waiting.remove(delivery);
     if (reassignment != null) {
       reassignment.handedOverBy().ifPresent(from -> countHandover(from, reassignment.lane(), -1));
-      LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes =
-          byNode.get(reassignment.node());
-      if (lanes != null) {
-        LinkedHashMap<DeliveryId, Reassignment> deliveries =
-            lanes.get(LimitScope.ofSender(reassignment.lane()));
-        if (deliveries != null && deliveries.remove(delivery) != null && deliveries.isEmpty()) {
-          lanes.remove(LimitScope.ofSender(reassignment.lane()));
-        }
-        if (lanes.isEmpty()) {
-          byNode.remove(reassignment.node());
-        }
-      }
+      byNode.computeIfPresent(
+          reassignment.node(),
+          (_, domains) -> {
+            domains.computeIfPresent(
+                LimitScope.ofDomain(reassignment.lane()),
+                (_, queue) -> queue.remove(reassignment) ? null : queue);
+            return domains.isEmpty() ? null : domains;
+          });
       any = !waiting.isEmpty();
     }
   }
@@ -324,50 +358,44 @@ public final class Reassignments {
   }
 
   /**
-   * Called when a node may have room for a lane. The waiting deliveries of the lane are checked
-   * first.
+   * Called when a node may have room for a scope. The deliveries to its domain are checked first.
    */
-  public void moveToFront(int node, LimitScope lane) {
-    LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes = byNode.get(node);
-    LinkedHashMap<DeliveryId, Reassignment> deliveries = lanes == null ? null : lanes.get(lane);
-    if (lanes != null && deliveries != null) {
-      lanes.putFirst(lane, deliveries);
+  public void moveToFront(int node, LimitScope scope) {
+    LinkedHashMap<LimitScope, DomainQueue> domains = byNode.get(node);
+    DomainQueue queue = domains == null ? null : domains.get(scope.withoutSender());
+    if (domains != null && queue != null) {
+      domains.putFirst(scope.withoutSender(), queue);
     }
   }
 
   /**
    * Removes deliveries whose node has room, and passes them to {@code claim} until it returns
    * false.
+   *
+   * @param yields returns whether the deliveries of a lane must stay, because other mail goes first
    */
-  public void assign(Predicate<Reassignment> claim) {
+  public void assign(Predicate<Lane> yields, Predicate<Reassignment> claim) {
     boolean more = true;
     for (int node : List.copyOf(byNode.keySet())) {
-      more = more && assign(node, claim);
+      more = more && assign(node, lane -> nodes.room(node, lane) > 0 && !yields.test(lane), claim);
     }
   }
 
-  private boolean assign(int node, Predicate<Reassignment> claim) {
+  private boolean assign(int node, Predicate<Lane> canGo, Predicate<Reassignment> claim) {
     int misses = 0;
-    for (LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes =
-            byNode.get(node);
-        lanes != null && misses < Math.min(MISSES_MAX, lanes.size());
-        lanes = byNode.get(node)) {
-      Map.Entry<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> first =
-          lanes.entrySet().iterator().next();
-      LimitScope lane = first.getKey();
-      LinkedHashMap<DeliveryId, Reassignment> deliveries = first.getValue();
-      if (nodes.room(node, deliveries.firstEntry().getValue().lane()) <= 0) {
+    for (LinkedHashMap<LimitScope, DomainQueue> domains = byNode.get(node);
+        domains != null && misses < Math.min(MISSES_MAX, domains.size());
+        domains = byNode.get(node)) {
+      Map.Entry<LimitScope, DomainQueue> first = domains.firstEntry();
+      // Domains take turns, too.
+      domains.putLast(first.getKey(), first.getValue());
+      Optional<Reassignment> next = first.getValue().next(canGo);
+      if (next.isEmpty()) {
         misses++;
-        lanes.putLast(lane, deliveries);
       } else {
         misses = 0;
-        Reassignment reassignment = deliveries.values().iterator().next();
-        remove(reassignment.delivery());
-        // Move the lane to the end, because lanes take turns.
-        if (!deliveries.isEmpty()) {
-          lanes.putLast(lane, deliveries);
-        }
-        if (!claim.test(reassignment)) {
+        remove(next.get().delivery());
+        if (!claim.test(next.get())) {
           return false;
         }
       }
@@ -398,11 +426,7 @@ public final class Reassignments {
     }
     for (int node : List.copyOf(byNode.keySet())) {
       if (!nodes.mayClaim(node)) {
-        LinkedHashMap<LimitScope, LinkedHashMap<DeliveryId, Reassignment>> lanes =
-            byNode.remove(node);
-        if (lanes != null) {
-          lanes.values().forEach(deliveries -> expired.addAll(deliveries.values()));
-        }
+        waiting.values().stream().filter(one -> one.node() == node).forEach(expired::add);
       }
     }
     for (Reassignment one : expired) {
