@@ -1,5 +1,9 @@
 package io.mailraft.testkit.cluster;
 
+import io.mailraft.api.admin.DkimKeysGrpc;
+import io.mailraft.api.admin.ListDkimKeysRequest;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
 import io.mailraft.testkit.PeerCertificate;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.TestCertificate;
@@ -9,11 +13,14 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -94,6 +101,7 @@ public final class AotTraining {
                     .withEnvironments(environments))) {
       SSLContext tls = addKeys(cluster);
       cluster.startAll(TIMEOUT);
+      awaitDkimKey(cluster.nodes().getFirst());
       if (commandCache.isPresent()) {
         trainCommand(cluster.nodes().getFirst(), commandCache.get());
       }
@@ -126,20 +134,53 @@ public final class AotTraining {
     }
   }
 
-  /** Gives the nodes a DKIM key and a certificate for SMTP. Returns the context for clients. */
+  private static void awaitDkimKey(NodeProcess node)
+      throws IOException, InterruptedException, TimeoutException {
+    try (AdminClient admin = node.adminClient()) {
+      Await.until(
+          TIMEOUT,
+          "the DKIM key of the training is imported",
+          () -> {
+            try {
+              return admin
+                      .call(
+                          DkimKeysGrpc.getListDkimKeysMethod(),
+                          ListDkimKeysRequest.getDefaultInstance(),
+                          TIMEOUT)
+                      .getKeysCount()
+                  > 0;
+            } catch (AdminException e) {
+              throw new IllegalStateException("cannot list the DKIM keys of " + node.id(), e);
+            }
+          });
+    }
+  }
+
+  /**
+   * Gives the nodes one key for secrets, a DKIM key and a certificate for SMTP. Returns the context
+   * for clients.
+   */
   private static SSLContext addKeys(LocalCluster cluster) throws IOException {
     PeerCertificate certificate =
         PeerCertificate.make(
             cluster.directory().resolve("smtp"), List.of(NodeEnvironment.LOOPBACK));
+    byte[] secret = new byte[32];
+    new SecureRandom().nextBytes(secret);
+    Path secretsKey =
+        Files.createFile(
+            cluster.directory().resolve("secrets.key"),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    Files.writeString(secretsKey, HexFormat.of().formatHex(secret));
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
       generator.initialize(2048);
       byte[] key = generator.generateKeyPair().getPrivate().getEncoded();
       for (NodeProcess node : cluster.nodes()) {
         Files.writeString(
-            Files.createDirectories(node.configFile().resolveSibling("conf.d")).resolve("tls.yaml"),
-            "smtp: { tls: { certificate: \"%s\", key: \"%s\" } }"
-                .formatted(certificate.certificate(), certificate.key()));
+            Files.createDirectories(node.configFile().resolveSibling("conf.d"))
+                .resolve("keys.yaml"),
+            "node: { secretsKeyFile: \"%s\" }\nsmtp: { tls: { certificate: \"%s\", key: \"%s\" } }"
+                .formatted(secretsKey, certificate.certificate(), certificate.key()));
         var _ =
             PeerCertificate.pem(
                 Files.createDirectories(node.configFile().resolveSibling("keys")),
