@@ -298,7 +298,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
       String need, String fingerprint, BackupHeader header, String options) {
     return error(
         Status.FAILED_PRECONDITION,
-        ("%s the key %s, but this node has the key %s. Stop the node, replace %s by the file %s of node"
+        ("%s the key %s, but this node has the key %s. Stop the node, replace %s by your copy of the file %s of the former node"
                 + " %s, and start the node. If this file is lost, restore with %s")
             .formatted(
                 need,
