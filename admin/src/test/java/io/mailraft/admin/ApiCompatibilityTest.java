@@ -16,21 +16,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that clients of the last release can use the admin API, and that it states all roles.
- * {@code packaging/test-data} stores the API of a release. Before the first release, the API can
- * change freely.
+ * {@code packaging/test-data} stores the API of a release.
  */
 class ApiCompatibilityTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
   private static final String FILE = "admin-api.txt";
 
-  /** Returns the API that is stored in a directory; empty if there is none. */
+  /** Returns the API that is stored in a directory. */
   private static Map<String, String> lastRelease(Path directory) throws IOException {
-    Path file = directory.resolve(FILE);
-    return Files.exists(file)
-        ? Files.readAllLines(file).stream()
-            .map(line -> line.split(" = ", 2))
-            .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]))
-        : Map.of();
+    return Files.readAllLines(directory.resolve(FILE)).stream()
+        .map(line -> line.split(" = ", 2))
+        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
   }
 
   /** Writes the file that {@code packaging/test-data} stores at a release. */

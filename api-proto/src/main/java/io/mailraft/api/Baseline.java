@@ -7,8 +7,7 @@ package io.mailraft.api;
  */
 public final class Baseline {
   /**
-   * Baseline of this build. Before the first release, raise it with each change that would misread
-   * existing data. From the first release on, it never changes.
+   * Final baseline. Lower numbers belong to development builds; later changes use format levels.
    */
   public static final int NUMBER = 7;
 

@@ -23,8 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every key and value of the cluster document that is newer than the last release has its format
- * level. {@code packaging/test-data} stores the keys of a release. Before the first release, the
- * keys can change freely.
+ * level. {@code packaging/test-data} stores the keys of a release.
  */
 final class DocumentKeysTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -84,8 +83,7 @@ final class DocumentKeysTest {
     Set<String> known = ClusterDocumentYaml.keys();
     // The next release copies this file with packaging/test-data.
     Files.write(Files.createDirectories(Path.of("target")).resolve("document-keys.txt"), known);
-    List<String> problems =
-        problems(known, lastRelease(RELEASES).orElse(new Release(DocumentKeys.LEVEL, known)));
+    List<String> problems = problems(known, lastRelease(RELEASES).orElseThrow());
     if (!problems.isEmpty()) {
       fail(
           "older nodes would not understand the cluster document; see docs/internals/format-changes.md:\n"

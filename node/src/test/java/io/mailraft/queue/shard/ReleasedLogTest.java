@@ -64,13 +64,11 @@ class ReleasedLogTest {
     assertThat(differing(present, () -> new ChangedApply(stateMachines.get())))
         .as("logs in which a seeded change of apply is found")
         .isNotEmpty();
-    if (Files.exists(RELEASES.resolve(name))) {
-      assertThat(differing(RELEASES.resolve(name), stateMachines))
-          .as(
-              "logs after which replicas of the last release and of this version would differ; see"
-                  + " docs/internals/format-changes.md")
-          .isEmpty();
-    }
+    assertThat(differing(RELEASES.resolve(name), stateMachines))
+        .as(
+            "logs after which replicas of the last release and of this version would differ; see"
+                + " docs/internals/format-changes.md")
+        .isEmpty();
   }
 
   /** Writes the format level, the number of logs, and each log with its checksum. */

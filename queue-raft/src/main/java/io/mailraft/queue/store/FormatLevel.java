@@ -4,7 +4,7 @@ package io.mailraft.queue.store;
  * Format level of a group's log and rows. It determines which fields, record kinds and enum values
  * they can contain.
  *
- * @param number 0 for the formats of the first release
+ * @param number 0 for the formats of the baseline
  * @param index log index of the entry that raised the level; -1 at level 0
  * @param version version of Mailraft that raised the level; empty at level 0
  */

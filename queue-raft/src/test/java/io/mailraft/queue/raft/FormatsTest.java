@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that every field, record kind and enum value that is newer than the last release declares
  * its format level, and that released ones have not changed. {@code packaging/test-data} stores the
- * formats of a release. Before the first release, the formats can change freely.
+ * formats of a release.
  */
 class FormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -90,7 +90,7 @@ class FormatsTest {
   void new_fields_declare_their_level_and_released_fields_do_not_change() throws Exception {
     Map<String, Integer> current = FormatListing.current();
     store(Path.of("target"));
-    Release release = lastRelease(RELEASES).orElse(new Release(Formats.LEVEL, current.keySet()));
+    Release release = lastRelease(RELEASES).orElseThrow();
     List<String> problems = problems(current, release);
     if (!problems.isEmpty()) {
       fail(

@@ -42,7 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine.Help.Ansi;
 
 /**
- * Starts a node of this version on the data directory of each release, and delivers its mail.
+ * Starts a node of this version on the data directory of the baseline and of each release, and
+ * delivers its mail.
  *
  * <p>The archives {@code data-VERSION.zip} contain the data directory of a killed node and the list
  * of its open deliveries. {@code packaging/test-data} writes them.
@@ -77,9 +78,6 @@ class ReleasedDataTest {
   private final Collection<String> arrived = new ConcurrentLinkedQueue<>();
 
   static Stream<Path> releases() throws IOException {
-    if (!Files.exists(RELEASES)) {
-      return Stream.empty();
-    }
     try (Stream<Path> files = Files.list(RELEASES)) {
       return files
           .filter(file -> file.getFileName().toString().matches("data-.*\\.zip"))
@@ -89,7 +87,7 @@ class ReleasedDataTest {
     }
   }
 
-  @ParameterizedTest(allowZeroInvocations = true)
+  @ParameterizedTest
   @MethodSource("releases")
   void i2_this_version_delivers_the_mail_of_a_release(Path archive) throws Exception {
     replay(archive);
@@ -213,7 +211,8 @@ class ReleasedDataTest {
 
   /** Replaces a part of the cluster document. */
   private void apply(NodeProcess node, String pattern, String replacement) throws IOException {
-    Path document = directory.resolve("document.yaml");
+    // Relative, because the audit log in the archive has this name.
+    Path document = Path.of("target/released-document.yaml");
     Files.writeString(document, run(node, "config", "get").replaceFirst(pattern, replacement));
     run(node, "config", "apply", "-f", document.toString(), "--comment", "test");
   }
