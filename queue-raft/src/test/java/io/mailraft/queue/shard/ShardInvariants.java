@@ -37,7 +37,18 @@ final class ShardInvariants {
     everyKeyHasAnAgeAndEveryAgeAKey(view);
     countersAreExact(view, stateMachine);
     operationsWaitForClaimsOnly(view, stateMachine);
+    i2_eachClaimHasALiveLease(stateMachine);
     agesAreThoseOfTheRows(view, stateMachine);
+  }
+
+  private static void i2_eachClaimHasALiveLease(ShardStateMachine stateMachine) {
+    stateMachine
+        .claims()
+        .forEach(
+            (delivery, owner) ->
+                assertThat(stateMachine.fences())
+                    .as("I2: lease of the owner of %s", delivery)
+                    .containsEntry(owner.node(), new ShardStateMachine.Fence(owner.epoch(), true)));
   }
 
   private static void operationsWaitForClaimsOnly(ReadView view, ShardStateMachine stateMachine) {

@@ -8,12 +8,15 @@ import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.ExpireDeliveries;
 import io.mailraft.api.log.FenceNode;
+import io.mailraft.api.log.OutcomeKind;
+import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.OverdueDelivery;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.ShardStateMachine.Fence;
 import io.mailraft.queue.shard.claim.ClaimOwner;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
@@ -27,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.UnaryOperator;
@@ -96,13 +100,46 @@ class ShardStateMachinePropertyTest {
     TimelineInvariants timelines = new TimelineInvariants();
     for (int i = 0; i < log.size(); i++) {
       try {
+        Map<DeliveryId, ClaimOwner> claims = Map.copyOf(replica.stateMachine.claims());
+        Map<Integer, Fence> fences = Map.copyOf(replica.stateMachine.fences());
         replica.apply(log.get(i), i);
         replica.check();
+        checkOwners(claims, fences, log.get(i).getRecords(0), replica.stateMachine);
         timelines.check(replica.store, log.get(i), i);
       } catch (RuntimeException | AssertionError e) {
         throw new AssertionError("seed " + seed + ", record " + i + ": " + log.get(i), e);
       }
     }
+  }
+
+  /**
+   * Checks that a record has revived no lease, and has ended no claim without a right to it (I4).
+   */
+  private static void checkOwners(
+      Map<DeliveryId, ClaimOwner> claims,
+      Map<Integer, Fence> fences,
+      Record record,
+      ShardStateMachine after) {
+    fences.forEach(
+        (node, before) -> {
+          Fence now = after.fences().get(node);
+          assertThat(now.epoch())
+              .isGreaterThanOrEqualTo(before.epoch() + (now.live() && !before.live() ? 1 : 0));
+        });
+    claims.forEach(
+        (delivery, owner) -> {
+          Outcomes outcomes = record.getOutcomes();
+          boolean mayEnd =
+              !after.fences().get(owner.node()).equals(fences.get(owner.node()))
+                  || (outcomes.getNode() == owner.node() && outcomes.getEpoch() == owner.epoch())
+                  || (record.getReturnClaims().getNode() == owner.node()
+                      && record.getReturnClaims().getEpoch() == owner.epoch())
+                  || outcomes.getOutcomesList().stream()
+                      .anyMatch(outcome -> outcome.getKind() == OutcomeKind.DELIVERED);
+          if (!mayEnd) {
+            assertThat(after.claims()).containsEntry(delivery, owner);
+          }
+        });
   }
 
   @Test
