@@ -3,13 +3,14 @@
  * from the last byte of each message to its 250. It uses one thread and epoll, because the relay runs on the same machine and
  * needs the CPU. smtp-source can neither measure single messages nor use different recipient domains.
  *
- * client [-s SESSIONS] [-m MESSAGES] [-l BYTES] [-d DOMAINS] [-f FIRST] [-r RECIPIENTS] [-t TO] [-c FILE] [-T] [-p] [-o FILE] PORT...
+ * client [-s SESSIONS] [-m MESSAGES] [-l BYTES] [-d DOMAINS] [-f FIRST] [-r RECIPIENTS] [-t TO] [-c FILE] [-R RATE] [-T] [-p] [-o FILE] PORT...
  *   -m 0     runs until SIGTERM; each session completes its message
  *   -d N     recipients at N domains in turn, d0.example to d(N-1).example, the first message at domain FIRST modulo N
  *   -r N     recipients of each message with -d, 1 to 1000
  *   -t TO    recipient without -d
  *   -c FILE  instead of -l: sends the messages of this file in turn. Each one ends with the final dot and a NUL. The client adds
  *            To and Message-ID, and replaces the first ten characters # with the number of the message, counted from FIRST
+ *   -R RATE  begins this many messages per second, on the idle sessions in turn; otherwise, no session is ever idle
  *   -T       uses STARTTLS, without checking the certificate
  *   -p       MAIL, RCPT and DATA in one packet, if the server offers PIPELINING
  *   -o FILE  writes a line for each message: microseconds from the final dot to the 250
@@ -43,7 +44,7 @@ static const char *const NAMES[] = {"the banner", "EHLO", "STARTTLS", "the TLS h
                                     "QUIT", "nothing"};
 
 struct session {
-  int fd, port, pipelining, in_bytes;
+  int fd, port, pipelining, in_bytes, idle;
   int recipients;     /* RCPT commands without a reply. */
   long message;
   enum state state;
@@ -63,6 +64,7 @@ static long content_bytes;
 static const char *corpus[CORPUS_MAX + 1]; /* Messages of -c, followed by the end of the last one. */
 static int corpus_messages;
 static SSL_CTX *context;
+static double start, rate;
 static unsigned *samples;
 static volatile sig_atomic_t ending;
 
@@ -185,10 +187,14 @@ static void continue_handshake(struct session *s) {
   }
 }
 
+static int all_begun(void) {
+  return ending || (messages > 0 && begun >= messages);
+}
+
 static void next_message(struct session *s) {
   static char text[RECIPIENTS_MAX * 64];
   int bytes;
-  if (ending || (messages > 0 && begun >= messages)) {
+  if (all_begun()) {
     s->state = QUIT;
     send_text(s, "QUIT\r\n", 6);
     return;
@@ -205,6 +211,29 @@ static void next_message(struct session *s) {
     bytes += sprintf(text + bytes, "DATA\r\n");
   }
   send_text(s, text, bytes);
+}
+
+static void on_ready(struct session *s) {
+  s->idle = rate > 0;
+  if (!s->idle) {
+    next_message(s);
+  }
+}
+
+/* Begins the messages that are due on idle sessions. Returns the milliseconds until the next one is due, or -1 if no session is idle. */
+static int begin_due_messages(struct session *all, int sessions) {
+  static int turn;
+  for (int i = 0; i < sessions; i++, turn = (turn + 1) % sessions) {
+    if (all[turn].idle) {
+      double early = start + begun / rate - now();
+      if (early > 0 && !all_begun()) {
+        return early * 1000 + 1;
+      }
+      all[turn].idle = 0;
+      next_message(&all[turn]);
+    }
+  }
+  return -1;
 }
 
 static void send_content(int poller, struct session *s) {
@@ -252,7 +281,7 @@ static void reply(int poller, struct session *s, const char *line, int offers_pi
         break;
       }
       s->pipelining = pipeline && offers_pipelining;
-      next_message(s);
+      on_ready(s);
       break;
     case STARTTLS:
       s->state = HANDSHAKE;
@@ -283,7 +312,7 @@ static void reply(int poller, struct session *s, const char *line, int offers_pi
       break;
     case CONTENT:
       record(now() - s->dot);
-      next_message(s);
+      on_ready(s);
       break;
     default:
       s->state = ENDED;
@@ -344,8 +373,7 @@ int main(int count, char **arguments) {
   const char *file = NULL;
   struct epoll_event events[256];
   struct rusage used;
-  double start;
-  while ((option = getopt(count, arguments, "s:m:l:d:f:r:t:c:Tpo:")) != -1) {
+  while ((option = getopt(count, arguments, "s:m:l:d:f:r:t:c:R:Tpo:")) != -1) {
     switch (option) {
       case 's': sessions = atoi(optarg); break;
       case 'm': messages = atol(optarg); break;
@@ -355,6 +383,7 @@ int main(int count, char **arguments) {
       case 'r': recipients = atoi(optarg); break;
       case 't': recipient = optarg; break;
       case 'c': read_corpus(optarg); break;
+      case 'R': rate = atof(optarg); break;
       case 'T': context = SSL_CTX_new(TLS_client_method()); break;
       case 'p': pipeline = 1; break;
       case 'o': file = optarg; break;
@@ -378,7 +407,7 @@ int main(int count, char **arguments) {
     open_session(poller, &all[i], atoi(arguments[optind + i % (count - optind)]));
   }
   while (running > 0) {
-    int ready = epoll_wait(poller, events, 256, -1);
+    int ready = epoll_wait(poller, events, 256, rate > 0 ? begin_due_messages(all, sessions) : -1);
     for (int i = 0; i < ready; i++) {
       struct session *s = events[i].data.ptr;
       if (events[i].events & EPOLLOUT) {

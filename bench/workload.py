@@ -112,12 +112,12 @@ class Workload:
         return measuring.Nodes(count, directory, sink.port, dkim_key=self.dkim_key, tls=True, replicas=3,
                                smtp=f'tls: {{ certificate: "{self.certificate.file}", key: "{self.certificate.key}" }}', **options)
 
-    def submit(self, ports, sessions, messages, timeout, recipient=None):
-        """Submits messages, to all domains in turn or to one recipient. Returns the CPU seconds of the client, and the
-        milliseconds from each final dot to its 250."""
+    def submit(self, ports, sessions, messages, timeout, recipient=None, rate=0):
+        """Submits messages, to all domains in turn or to one recipient, at a rate per second or else as fast as possible. Returns
+        the CPU seconds of the client, and the milliseconds from each final dot to its 250."""
         acks = self.directory / 'acks'
         process = measuring.timed(self.client, acks, ports, '-T', '-p', '-c', self.corpus.file, '-s', sessions, '-m', messages,
-                                  '-f', self._submitted, *(('-t', recipient) if recipient else ('-d', DOMAINS)))
+                                  '-R', rate, '-f', self._submitted, *(('-t', recipient) if recipient else ('-d', DOMAINS)))
         self._submitted += messages
         try:
             out, errors = process.communicate(timeout=timeout)
