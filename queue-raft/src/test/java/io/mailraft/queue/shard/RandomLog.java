@@ -36,7 +36,9 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.queue.model.MessageId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +64,9 @@ final class RandomLog {
   private final List<MessageId> stored = new ArrayList<>();
   private final List<ClaimDeliveries> claims = new ArrayList<>();
 
+  /** Remaining records of an upload. */
+  private final Deque<Record> upload = new ArrayDeque<>();
+
   /** Newest fence of each node. A claim succeeds only with the epoch of a live one. */
   private final Map<Integer, FenceNode> fences = new HashMap<>();
 
@@ -80,14 +85,17 @@ final class RandomLog {
 
   private Record record() {
     Record.Builder record = Record.newBuilder();
+    if (!upload.isEmpty() && random.nextInt(4) > 0) {
+      return upload.removeFirst();
+    }
     int node = node();
     if (!fences.getOrDefault(node, FenceNode.getDefaultInstance()).getLive()
         && random.nextInt(4) == 0) {
       return record.setFence(fence(node, epoch(node) + 1, true)).build();
     }
     return switch (random.nextInt(30)) {
-      case 0, 1, 2 -> record.setStoreMessage(message()).build();
-      case 3, 4 -> record.setStoreChunk(chunk()).build();
+      case 0, 1, 2 -> begin(message());
+      case 3, 4 -> chunk(anyId(), random.nextInt(30) == 0 ? 70_000 : random.nextInt(3));
       case 5 ->
           record.setDropUploads(DropUploads.newBuilder().addIds(anyId().toByteString())).build();
       case 6, 7, 8 -> record.setClaim(claim(node)).build();
@@ -307,13 +315,24 @@ final class RandomLog {
     return ByteString.copyFromUtf8(String.format("%-32s", text));
   }
 
-  private StoreChunk chunk() {
-    MessageId id = anyId();
-    int number = random.nextInt(30) == 0 ? 70_000 : random.nextInt(3);
-    return StoreChunk.newBuilder()
-        .setId(id.toByteString())
-        .setNumber(number)
-        .setBody(ByteString.copyFromUtf8("chunk " + number + " of " + id))
+  /** Returns the first record for a message. Most of its chunks go before the message. */
+  private Record begin(StoreMessage message) {
+    for (int number = 0; number < message.getChunks(); number++) {
+      if (random.nextInt(8) > 0) {
+        upload.add(chunk(MessageId.of(message.getId()), number));
+      }
+    }
+    upload.add(Record.newBuilder().setStoreMessage(message).build());
+    return upload.removeFirst();
+  }
+
+  private static Record chunk(MessageId id, int number) {
+    return Record.newBuilder()
+        .setStoreChunk(
+            StoreChunk.newBuilder()
+                .setId(id.toByteString())
+                .setNumber(number)
+                .setBody(ByteString.copyFromUtf8("chunk " + number + " of " + id)))
         .build();
   }
 

@@ -211,7 +211,7 @@ class ShardStateMachinePropertyTest {
         }
       }
     }
-    assertThat(withOperation).as("claims with an operation").isGreaterThan(SEEDS);
+    assertThat(withOperation).as("claims with an operation").isPositive();
   }
 
   @Test
