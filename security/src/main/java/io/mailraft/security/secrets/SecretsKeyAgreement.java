@@ -92,7 +92,7 @@ public final class SecretsKeyAgreement {
       Optional<NodeKeys> keys = announced(other);
       if (keys.isEmpty()) {
         return Optional.of(
-            "node " + other + " has not reported its secrets key yet; upgrade it, or try again");
+            "node " + other + " has not reported its secrets key yet; try again when it runs");
       }
       boolean hasOwnKey = keys.get().fingerprints().contains(key.fingerprint());
       boolean isKnown = key.fingerprints().contains(keys.get().fingerprints().getFirst());
