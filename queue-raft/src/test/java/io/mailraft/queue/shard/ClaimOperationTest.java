@@ -21,10 +21,11 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Operations that wait for the end of the same claim. */
+/** Operations that meet a claim, another operation, or the time of scheduled mail. */
 class ClaimOperationTest {
   private static final Lane LANE = new Lane("bulk", "example.com");
   private static final long NOW_MILLIS = 1_800_000_000_000L;
@@ -46,6 +47,30 @@ class ClaimOperationTest {
   private void fence(boolean live) {
     apply(
         Record.newBuilder().setFence(FenceNode.newBuilder().setNode(1).setEpoch(1).setLive(live)));
+  }
+
+  @Test
+  void i2_mail_that_is_released_before_its_time_waits_for_this_time() {
+    stateMachine.load(store);
+    StoreMessage.Builder message =
+        StoreMessage.newBuilder()
+            .setId(DELIVERY.message().toByteString())
+            .setBody(ByteString.copyFromUtf8("x"));
+    message.getEnvelopeBuilder().setSendAtMillis(NOW_MILLIS + 1000);
+    message
+        .addRecipientsBuilder()
+        .setSeq(1)
+        .setAddress("r1@example.com")
+        .setZone(LANE.zone())
+        .setDomain(LANE.domain());
+    apply(Record.newBuilder().setStoreMessage(message));
+    for (OperationKind kind : List.of(OperationKind.HOLD, OperationKind.RELEASE)) {
+      apply(
+          Record.newBuilder()
+              .setOperation(
+                  DeliveryOperation.newBuilder().setKind(kind).addDeliveries(LANE.ref(DELIVERY))));
+    }
+    assertThat(store.get(ShardKeys.DUE, ShardKeys.due(NOW_MILLIS + 1000, DELIVERY))).isPresent();
   }
 
   @ParameterizedTest
