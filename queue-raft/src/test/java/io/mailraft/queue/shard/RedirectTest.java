@@ -2,7 +2,6 @@ package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.link.DomainLimit;
 import io.mailraft.api.link.Reason;
@@ -284,7 +283,7 @@ class RedirectTest {
   /** Lets the first node take all mail and return it. The second one then takes one at a time. */
   private void returnAllMail(boolean throttled) {
     attach(ONE, 1000);
-    List<MessageId> claimed = claimOnce().get(ONE);
+    List<MessageId> claimed = claimOnce().getOrDefault(ONE, List.of());
     DomainLimit limit =
         DomainLimit.newBuilder().setZone("default").setDomain("a.example").setClaims(1).build();
     scheduler.attach(
@@ -296,7 +295,9 @@ class RedirectTest {
   private List<MessageId> deliverOnSecondNode(int count) {
     List<MessageId> sent = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      MessageId id = Iterables.getOnlyElement(claimOnce().get(TWO));
+      List<MessageId> claimed = claimOnce().getOrDefault(TWO, List.of());
+      assertThat(claimed).hasSize(1);
+      MessageId id = claimed.getFirst();
       outcome(TWO, id, Outcome.newBuilder().setKind(OutcomeKind.DELIVERED));
       sent.add(id);
     }
@@ -331,7 +332,9 @@ class RedirectTest {
       assertThat(claimed.get(ONE)).containsExactly(code);
       unfit(ONE, code);
       outcome(
-          TWO, claimed.get(TWO).getFirst(), Outcome.newBuilder().setKind(OutcomeKind.DELIVERED));
+          TWO,
+          claimed.getOrDefault(TWO, List.of()).getFirst(),
+          Outcome.newBuilder().setKind(OutcomeKind.DELIVERED));
     } else {
       campaign(news);
       code = store("default", login);

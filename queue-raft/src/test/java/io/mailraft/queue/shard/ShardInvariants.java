@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -233,7 +234,7 @@ final class ShardInvariants {
             // A claim stays in its lane if the delivery gets another priority.
             Lane lane =
                 claimed
-                    ? stateMachine.claims().get(ShardKeys.lastDelivery(key)).lane()
+                    ? requireNonNull(stateMachine.claims().get(ShardKeys.lastDelivery(key))).lane()
                     : Lane.of(row);
             counted.merge(lane, one, DeliveryCounts::plus);
           }

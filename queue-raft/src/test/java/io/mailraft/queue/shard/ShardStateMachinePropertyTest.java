@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -122,7 +123,7 @@ class ShardStateMachinePropertyTest {
       ShardStateMachine after) {
     fences.forEach(
         (node, before) -> {
-          Fence now = after.fences().get(node);
+          Fence now = requireNonNull(after.fences().get(node));
           assertThat(now.epoch())
               .isGreaterThanOrEqualTo(before.epoch() + (now.live() && !before.live() ? 1 : 0));
         });
@@ -130,7 +131,7 @@ class ShardStateMachinePropertyTest {
         (delivery, owner) -> {
           Outcomes outcomes = record.getOutcomes();
           boolean mayEnd =
-              !after.fences().get(owner.node()).equals(fences.get(owner.node()))
+              !requireNonNull(after.fences().get(owner.node())).equals(fences.get(owner.node()))
                   || (outcomes.getNode() == owner.node() && outcomes.getEpoch() == owner.epoch())
                   || (record.getReturnClaims().getNode() == owner.node()
                       && record.getReturnClaims().getEpoch() == owner.epoch())
