@@ -86,6 +86,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WebhookSenderTest {
+  private static final Pattern SESSIONS_ROW =
+      Pattern.compile("(\\d+) +\\d+ +io\\.netty\\S+NativeSslSession\\s");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern EVENT =
       Pattern.compile("\"id\":\"([^\"]+)\",\"type\":\"([a-z-]+)\"[^{]*?\"message\":\"(\\w+)\"");
@@ -796,9 +798,7 @@ class WebhookSenderTest {
                 "gcClassHistogram",
                 new Object[] {new String[0]},
                 new String[] {String[].class.getName()});
-    Matcher row =
-        Pattern.compile("(\\d+) +\\d+ +io\\.netty\\S+NativeSslSession\\s")
-            .matcher(histogram.toString());
+    Matcher row = SESSIONS_ROW.matcher(histogram.toString());
     return row.find() ? Long.parseLong(row.group(1)) : 0;
   }
 
