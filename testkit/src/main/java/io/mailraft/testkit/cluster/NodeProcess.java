@@ -218,7 +218,9 @@ public final class NodeProcess {
   /** Returns the end of the error log, because tests delete it. */
   private String lastLines() throws IOException {
     List<String> lines = Files.readAllLines(errorLog());
-    return String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
+    return errorLog()
+        + " ends with\n"
+        + String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
   }
 
   /**

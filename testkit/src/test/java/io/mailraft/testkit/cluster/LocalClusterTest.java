@@ -80,7 +80,8 @@ class LocalClusterTest {
     try (LocalCluster cluster = create(1, "# invalid-config")) {
       assertThatThrownBy(() -> cluster.startAll(TIMEOUT))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("n1.err");
+          .hasMessageContaining("n1.err")
+          .hasMessageContaining("bad config");
       assertThat(cluster.node("n1").awaitExit(TIMEOUT)).isEqualTo(78);
       assertThat(cluster.node("n1").errorLog()).content().contains("bad config");
     }
