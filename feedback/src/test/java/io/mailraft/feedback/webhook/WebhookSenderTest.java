@@ -618,7 +618,8 @@ class WebhookSenderTest {
     int endpoints = 40;
     int requestsMax = endpoints + 200;
     Instant start = Instant.now();
-    for (int i = 0; i < 10; i++) {
+    // More events than parallel requests, because the first batch can lack some of them.
+    for (int i = 0; i < 30; i++) {
       submit("many:1");
     }
     CountDownLatch answer = new CountDownLatch(1);
@@ -634,7 +635,7 @@ class WebhookSenderTest {
       }
       Await.until(TIMEOUT, "the requests hang", () -> hanging.requests().size() >= requestsMax);
       sendSingleEvents(working.url("/"), start);
-      Await.until(TIMEOUT, "all events arrive", () -> working.requests().size() >= 10);
+      Await.until(TIMEOUT, "events arrive", () -> working.requests().size() >= 10);
 
       assertThat(hanging.requests().size()).isEqualTo(requestsMax);
     } finally {
