@@ -618,9 +618,15 @@ class WebhookSenderTest {
     int endpoints = 40;
     int requestsMax = endpoints + 200;
     Instant start = Instant.now();
-    // More events than parallel requests, because the first batch can lack some of them.
-    for (int i = 0; i < 30; i++) {
+    int messages = 30;
+    for (int i = 0; i < messages; i++) {
       submit("many:1");
+    }
+    // A sender that is ahead of the shared reader would get only a few events in its batch.
+    try (WebhookReceiver first = new WebhookReceiver()) {
+      sendSince(start, first.url("/"), Format.STANDARD);
+      Await.until(
+          TIMEOUT, "all events are read", () -> events(first.requests()).size() >= messages);
     }
     CountDownLatch answer = new CountDownLatch(1);
     try (WebhookReceiver hanging = new WebhookReceiver();
@@ -631,11 +637,11 @@ class WebhookSenderTest {
             return Answer.OK;
           });
       for (int i = 0; i < endpoints; i++) {
-        sendSingleEvents(hanging.url("/"), start);
+        sendSince(start, hanging.url("/"), Format.RESEND);
       }
       Await.until(TIMEOUT, "the requests hang", () -> hanging.requests().size() >= requestsMax);
-      sendSingleEvents(working.url("/"), start);
-      Await.until(TIMEOUT, "events arrive", () -> working.requests().size() >= 10);
+      sendSince(start, working.url("/"), Format.RESEND);
+      Await.until(TIMEOUT, "events arrive", () -> working.requests().size() >= messages);
 
       assertThat(hanging.requests().size()).isEqualTo(requestsMax);
     } finally {
@@ -643,8 +649,8 @@ class WebhookSenderTest {
     }
   }
 
-  private void sendSingleEvents(URI url, Instant start) throws Exception {
-    WebhookConfig endpoint = ofAccount("many:1", url, Duration.ofDays(365), Format.RESEND);
+  private void sendSince(Instant start, URI url, Format format) throws Exception {
+    WebhookConfig endpoint = ofAccount("many:1", url, Duration.ofDays(365), format);
     new WebhookStates(queue.entries())
         .update(endpoint.name(), _ -> WebhookSender.startingAt(queue.history(), start));
     send(endpoint);
