@@ -29,7 +29,8 @@ final class Handovers {
   private static final Duration NEAR_DEADLINE = Duration.ofMinutes(1);
 
   /**
-   * Claims that should leave a silent site.
+   * Claims that have waited too long for a silent site. Those that no other node may get still need
+   * a new connection: the old one may be broken, and can keep this node from being tested.
    *
    * @param isOverdue selects the claims; can be called without the zone's lock
    */
@@ -129,7 +130,7 @@ final class Handovers {
                 .timeLeft(nowNanos)
                 .filter(left -> left.compareTo(NEAR_DEADLINE) < 0)
                 .isPresent();
-    return mayLeave(claim) && silentNanos >= (isUrgent ? SHORT_SILENCE_MAX : SILENCE_MAX).toNanos();
+    return silentNanos >= (isUrgent ? SHORT_SILENCE_MAX : SILENCE_MAX).toNanos();
   }
 
   /**
@@ -139,7 +140,8 @@ final class Handovers {
    */
   void reviewLookup(List<ActiveClaim> claims, long nowNanos, PendingOutcomes outcomes) {
     long silentNanos = nowNanos - claims.getFirst().sinceNanos();
-    Predicate<ActiveClaim> isOverdue = claim -> isOverdue(claim, silentNanos, nowNanos);
+    Predicate<ActiveClaim> isOverdue =
+        claim -> mayLeave(claim) && isOverdue(claim, silentNanos, nowNanos);
     if (claims.stream().noneMatch(isOverdue)) {
       return;
     }
@@ -186,7 +188,8 @@ final class Handovers {
       return Optional.empty();
     }
     Silence silence = new Silence(claim -> isOverdue(claim, silentNanos, nowNanos), reason);
-    send(site.name(), site.takeIf(silence.isOverdue()), node.getAsInt(), reason, outcomes);
+    List<ActiveClaim> leaving = site.takeIf(silence.isOverdue().and(Handovers::mayLeave));
+    send(site.name(), leaving, node.getAsInt(), reason, outcomes);
     return Optional.of(silence);
   }
 

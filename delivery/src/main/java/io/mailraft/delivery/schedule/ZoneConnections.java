@@ -388,7 +388,7 @@ final class ZoneConnections {
 
   /**
    * Hands the claims of a silent site over to another node. Recipients leave a reused connection
-   * that answers nothing; they wait at the site again, and follow with the next review.
+   * that answers nothing; they wait at the site again, and follow with the next review if they may.
    *
    * @param zoneFull whether the site would get another connection if the zone had one
    */

@@ -9,7 +9,9 @@ import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.reach.Contact;
 import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -182,6 +185,28 @@ class HandoverTest {
           .extracting(outcome -> outcome.claim().recipient())
           .containsExactly("urgent@to.example", "patient@to.example");
       outcomes.forEach(outcome -> assertHandedOver(outcome, "4.4.2 No answer"));
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void i14_mail_that_no_other_node_may_get_leaves_a_broken_idle_connection() throws Exception {
+    AtomicInteger transactions = new AtomicInteger();
+    SinkScript secondHangs =
+        point ->
+            point.stage() == SessionStage.MAIL && transactions.incrementAndGet() == 2
+                ? SinkAction.HANG
+                : SinkAction.PROCEED;
+    try (SmtpSink sink =
+            SmtpSink.start(SmtpSink.Options.of(message -> {}).withScript(secondHangs));
+        Rig rig = Rig.to(sink.port()).connections(1).timeout(Duration.ofMinutes(5)).start()) {
+      rig.others = List.of(OTHER);
+      MessageMetadata urgent = withDeadline(rig.metadata(Rig.BODY), Duration.ofSeconds(59));
+      rig.engine.offer(rig.message("first@to.example"));
+      rig.engine.offer(claim(rig, urgent, Claim.OtherSources.NONE));
+
+      assertThat(rig.await(2)).hasOnlyElementsOfType(Outcome.Delivered.class);
+      assertThat(transactions).hasValue(3);
     }
   }
 }
