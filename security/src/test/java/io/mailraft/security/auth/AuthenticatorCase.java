@@ -2,14 +2,15 @@ package io.mailraft.security.auth;
 
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.queue.task.PeriodicTasks;
-import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
+import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -48,8 +49,14 @@ public abstract class AuthenticatorCase {
 
   protected Authenticator authenticator(AccessConfig config, PluginLogins hooks)
       throws IOException {
+    return authenticator(config, hooks, ClusterAccounts.none(), InstantSource.system());
+  }
+
+  Authenticator authenticator(
+      AccessConfig config, PluginLogins hooks, ClusterAccounts accounts, InstantSource clock)
+      throws IOException {
     Authenticator authenticator =
-        AccessFixtures.authenticator(config, hooks, follower, nanoTime::get);
+        new Authenticator(config, follower, accounts, hooks, clock, nanoTime::get);
     open.add(authenticator);
     return authenticator;
   }
