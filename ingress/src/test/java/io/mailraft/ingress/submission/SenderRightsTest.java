@@ -1,0 +1,228 @@
+package io.mailraft.ingress.submission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Signing;
+import io.mailraft.api.log.SigningScope;
+import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.config.value.DomainPattern;
+import io.mailraft.delivery.SigningPermission;
+import io.mailraft.mail.header.HeaderSectionFilter;
+import io.mailraft.mail.header.ParsedHeaders;
+import io.mailraft.policy.hook.RecipientAddress;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.security.account.AccountLimits;
+import io.mailraft.security.account.Reservations;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Senders, zones and signatures that a client gets while other accounts have reservations. */
+class SenderRightsTest {
+  private static final Reservations RESERVED =
+      new Reservations(
+          Stream.of("bank.example", "*.shop.example", "express.example", "loans.bank.example")
+              .map(DomainPattern::parse)
+              .collect(Collectors.toSet()),
+          Set.of("own", "default"));
+
+  enum Client {
+    PLAIN(AccountLimits.NONE),
+    ANY(AccountLimits.ANY_DOMAIN),
+    BANK(AccountLimits.ofHook(List.of("bank.example"), List.of("own"))),
+    LOANS(AccountLimits.ofHook(List.of("loans.bank.example", "free.example"), List.of()));
+
+    @SuppressWarnings("ImmutableEnumChecker") // The record copies its collections.
+    private final AccountLimits limits;
+
+    Client(AccountLimits limits) {
+      this.limits = limits;
+    }
+
+    SenderRights rights() {
+      return new SenderRights(true, limits, () -> Optional.of(RESERVED));
+    }
+  }
+
+  /** Returns a header section, without a From field for an empty value. */
+  private static ParsedHeaders from(String value) {
+    byte[] section =
+        ((value.isEmpty() ? "" : "From: " + value + "\r\n") + "\r\n")
+            .getBytes(StandardCharsets.UTF_8);
+    HeaderSectionFilter filter = new HeaderSectionFilter(1 << 20);
+    assertThat(filter.accept(section, 0, section.length)).isEqualTo(section.length);
+    return filter.seal("example.com", Instant.EPOCH);
+  }
+
+  private static String refusal(SenderRights rights, String sender, String from) {
+    try {
+      SenderCheck.check(rights, sender, from(from));
+      return "";
+    } catch (QueueException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          PLAIN | a@free.example      | a@free.example                 | ''
+          PLAIN | a@news.bank.example | a@shop.example                 | ''
+          PLAIN | a@bank.example      | a@free.example                 | The domain bank.example is reserved for other accounts (MAIL FROM)
+          PLAIN | ''                  | a@a.b.shop.example             | The domain a.b.shop.example is reserved for other accounts (From field)
+          PLAIN | a@free.example      | a@free.example, b@bank.example | The domain bank.example is reserved for other accounts (From field)
+          PLAIN | a@bank..example     | a@free.example                 | Cannot send mail from an invalid domain (MAIL FROM)
+          BANK  | ''                  | a@bank.example                 | ''
+          BANK  | a@free.example      | a@bank.example                 | The account cannot send mail from free.example (MAIL FROM)
+          BANK  | a@bank.example      | a@loans.bank.example           | The account cannot send mail from loans.bank.example (From field)
+          ANY   | a@bank.example      | a@news.shop.example            | ''
+          """)
+  void i12_each_sender_domain_must_be_allowed(
+      Client client, String sender, String from, String refusal) {
+    assertThat(refusal(client.rights(), sender, from)).isEqualTo(refusal);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, false, true, ''",
+    "true, false, false, The domain bank.example is reserved for other accounts (MAIL FROM)",
+    "true, true, true, The account does not have the right to send mail",
+    "false, false, true, The account does not have the right to send mail"
+  })
+  void i12_the_listener_decides_about_clients_without_an_account(
+      boolean maySend, boolean required, boolean anyDomain, String refusal) {
+    SenderRights rights =
+        SenderRights.withoutAccount(
+            maySend,
+            new ListenerAuth(required, false, true, anyDomain),
+            () -> Optional.of(RESERVED));
+    assertThat(refusal(rights, "a@bank.example", "a@bank.example")).isEqualTo(refusal);
+  }
+
+  @Test
+  void i12_no_domain_is_free_before_the_accounts_are_read() {
+    SenderRights starting = new SenderRights(true, AccountLimits.NONE, Optional::empty);
+    assertThatThrownBy(() -> starting.problem("free.example")).isInstanceOf(QueueException.class);
+  }
+
+  @Test
+  void i12_a_reserved_zone_is_only_for_accounts_that_name_it() throws QueueException {
+    List<String> zones = List.of("default", "bulk", "own");
+    assertThat(zones.stream().filter(Client.ANY.rights().usableZones()))
+        .containsExactly("default", "bulk");
+    assertThat(zones.stream().filter(Client.BANK.rights().usableZones())).containsExactly("own");
+    assertThat(zones).allMatch(Client.BANK.rights().openZones());
+  }
+
+  @Test
+  void i12_the_limits_of_a_hook_replace_only_those_that_it_returns() {
+    AccountLimits bank = Client.BANK.limits;
+    assertThat(AccountLimits.ANY_DOMAIN.with(bank)).isEqualTo(bank);
+    assertThat(bank.with(AccountLimits.NONE)).isEqualTo(bank);
+    assertThat(AccountLimits.ANY_DOMAIN.with(AccountLimits.NONE).anyDomain()).isTrue();
+  }
+
+  /** The From field is the one after rules and hooks, so the client may have no right to it. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          BANK  | a@bank.example                       | plain     | SIGN_ALWAYS           | bank.example        | false | ''
+          BANK  | a@bank.example                       | returning | SIGN_ALWAYS           | bank.example        | false | ''
+          PLAIN | a@free.example                       | plain     | SIGN_UNLESS_FORWARDED | free.example        | false | ''
+          PLAIN | a@free.example                       | forwarded | SIGN_FORWARDED        | free.example        | false | ''
+          PLAIN | a@free.example                       | returning | SIGN_NEVER            | ''                  | false | ''
+          PLAIN | a@bank.example                       | plain     | SIGN_OTHER_DOMAINS    | bank.example        | false | ''
+          PLAIN | a@bank.example                       | forwarded | SIGN_FORWARDED        | bank.example        | false | ''
+          PLAIN | a@expre\u00df.example                | plain     | SIGN_NEVER            | ''                  | false | ''
+          PLAIN | a@free.example, b@other.example      | plain     | SIGN_UNLESS_FORWARDED | free.example        | true  | ''
+          PLAIN | a@free.example, b@bank.example       | plain     | SIGN_NEVER            | ''                  | false | ''
+          PLAIN | a@a.news.bank.example                | plain     | SIGN_UNLESS_FORWARDED | a.news.bank.example | false | bank.example
+          PLAIN | a@free.example, b@news.bank.example  | plain     | SIGN_NEVER            | ''                  | false | ''
+          ANY   | a@news.bank.example                  | plain     | SIGN_UNLESS_FORWARDED | news.bank.example   | false | ''
+          LOANS | a@loans.bank.example                 | plain     | SIGN_ALWAYS           | loans.bank.example  | false | bank.example
+          LOANS | a@free.example, b@loans.bank.example | plain     | SIGN_ALWAYS           | free.example        | true  | ''
+          """)
+  void i12_only_domains_that_the_client_may_use_are_signed(
+      Client client,
+      String from,
+      String kind,
+      SigningScope scope,
+      String domain,
+      boolean ambiguous,
+      String reservedParent)
+      throws QueueException {
+    Signing signing =
+        SigningDecision.of(
+            client.rights(), "", from(from), kind.equals("returning"), kind.equals("forwarded"));
+    assertThat(signing.toBuilder().clearReason().build())
+        .isEqualTo(
+            Signing.newBuilder()
+                .setScope(scope)
+                .setDomain(domain)
+                .setAmbiguous(ambiguous)
+                .setReservedParent(reservedParent)
+                .build());
+  }
+
+  private static Signing signing(String sender, String from) throws QueueException {
+    return SigningDecision.of(Client.PLAIN.rights(), sender, from(from), false, false);
+  }
+
+  @Test
+  void i12_the_envelope_sender_counts_if_there_is_no_from_field() throws QueueException {
+    assertThat(signing("a@bank.example", "").getScope()).isEqualTo(SigningScope.SIGN_OTHER_DOMAINS);
+    assertThat(signing("a@free.example", "").getDomain()).isEqualTo("free.example");
+    assertThat(signing("a@[192.0.2.1]", "").getDomain()).isEmpty();
+    assertThat(signing("", "").getScope()).isEqualTo(SigningScope.SIGN_UNLESS_FORWARDED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, SIGN_UNLESS_FORWARDED", "11, SIGN_NEVER"})
+  void a_from_field_with_many_domains_is_not_signed(int domains, SigningScope scope)
+      throws QueueException {
+    String from =
+        IntStream.range(0, domains)
+            .mapToObj(n -> "a@d" + n + ".example")
+            .collect(Collectors.joining(", "));
+    assertThat(signing("", from).getScope()).isEqualTo(scope);
+  }
+
+  @Test
+  void i12_mail_is_returning_if_an_srs_recipient_was_replaced() {
+    List<RecipientAddress> srs =
+        List.of(new RecipientAddress("SRS0=hash=tt=example.org=a@example.com", "example.com"));
+    List<RecipientAddress> plain = List.of(new RecipientAddress("a@example.org", "example.org"));
+    assertThat(SigningDecision.isReturning(srs, plain)).isTrue();
+    assertThat(SigningDecision.isReturning(srs, srs)).isFalse();
+    assertThat(SigningDecision.isReturning(plain, srs)).isFalse();
+  }
+
+  @Test
+  void i12_only_a_stored_decision_allows_signatures() throws QueueException {
+    assertThat(SigningDecision.stored(Envelope.getDefaultInstance()))
+        .isEqualTo(SigningPermission.NONE);
+    Envelope decided = Envelope.newBuilder().setSigning(signing("", "a@news.bank.example")).build();
+    assertThat(SigningDecision.stored(decided))
+        .isEqualTo(
+            new SigningPermission(
+                SigningPermission.Scope.UNLESS_FORWARDED,
+                "news.bank.example",
+                "bank.example",
+                false,
+                ""));
+  }
+}
