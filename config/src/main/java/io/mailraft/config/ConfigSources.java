@@ -112,7 +112,15 @@ public record ConfigSources(Optional<Path> file, Map<String, String> environment
     }
     String text = YamlText.read(membership);
     lines.add(membership.toString(), text, true);
-    return merge(merger, YamlText.compose(text, membership.toString()), merged);
+    Optional<Node> received = YamlText.compose(text, membership.toString());
+    if (received.isEmpty()) {
+      // With the defaults, the node would take itself for a cluster of its own.
+      throw new ConfigException(
+          membership
+              + ": the file is empty, but must have the settings that this node got from its cluster;"
+              + " restore it, or move the data directory away, and join again with \"mailraft node join --replace NAME\"");
+    }
+    return merge(merger, received, merged);
   }
 
   private static Path dataDirectory(Optional<Node> merged, SourceLines lines) {

@@ -207,4 +207,14 @@ final class ConfigSourcesTest {
     assertThat(load(Map.of("MAILRAFT_CONFIG_CLUSTER_NAME", "another")).config().cluster().name())
         .isEqualTo("another");
   }
+
+  @Test
+  void empty_settings_from_the_cluster_do_not_turn_a_member_into_a_single_node() throws Exception {
+    Path data = Files.createDirectory(directory.resolve("data"));
+    Path received = Files.createFile(MembershipFile.in(data));
+    Files.writeString(file, "node: { dataDir: " + data + " }");
+    assertThatExceptionOfType(ConfigException.class)
+        .isThrownBy(() -> load(Map.of()))
+        .withMessageStartingWith(received + ": the file is empty");
+  }
 }
