@@ -7,6 +7,7 @@ import io.mailraft.torture.plan.FileDamage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -51,9 +52,10 @@ public final class DataFaults {
         Optional<byte[]> kept =
             Files.exists(settings) ? Optional.of(Files.readAllBytes(settings)) : Optional.empty();
         empty(node.dataDirectory());
-        // An operator restores the settings of a node before its rejoin.
+        // An operator restores the settings of a node before its rejoin. A later power cut must
+        // not undo that.
         if (kept.isPresent()) {
-          Files.write(settings, kept.get());
+          Files.write(settings, kept.get(), StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
         }
       }
     }

@@ -14,7 +14,10 @@ import java.util.concurrent.TimeoutException;
 
 /** Check that all replicas are equal (I8) and the queue is empty. */
 public final class ReplicaCheck {
-  private static final Duration CALL_MAX = Duration.ofSeconds(15);
+  /**
+   * Later calls also get the time that has passed, because a busy node needs long for a checksum.
+   */
+  private static final Duration FIRST_CALL_MAX = Duration.ofSeconds(15);
 
   private ReplicaCheck() {}
 
@@ -28,6 +31,7 @@ public final class ReplicaCheck {
       throws InterruptedException {
     List<String> lastState = new ArrayList<>(List.of("no response"));
     List<CheckFailure> findings = new ArrayList<>();
+    long startNanos = System.nanoTime();
     try {
       Await.until(
           timeout,
@@ -38,7 +42,8 @@ public final class ReplicaCheck {
               return false;
             }
             try {
-              VerifyStateResponse response = cluster.verifyState(CALL_MAX);
+              VerifyStateResponse response =
+                  cluster.verifyState(FIRST_CALL_MAX.plusNanos(System.nanoTime() - startNanos));
               lastState.set(0, describe(response));
               boolean complete =
                   response.getReplicasCount() == replicas
