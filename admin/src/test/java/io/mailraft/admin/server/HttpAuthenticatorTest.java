@@ -263,6 +263,16 @@ class HttpAuthenticatorTest {
   }
 
   @Test
+  void i12_without_accounts_a_password_is_ignored_but_an_api_key_is_refused() throws Exception {
+    HttpServers servers =
+        servers(AccessFixtures.access(Optional.empty()), ListenerAuth.OPTIONAL, Optional.empty());
+    assertThat(get(servers, "/who", "Authorization", basic("alice", "any")).body())
+        .isEqualTo("nobody");
+    String removedKey = "Bearer mr_" + "a".repeat(10) + "_" + "b".repeat(34);
+    assertThat(get(servers, "/who", "Authorization", removedKey).statusCode()).isEqualTo(401);
+  }
+
+  @Test
   void plaintext_passwords_are_rejected_unless_allowed() throws Exception {
     HttpServers servers = servers(users(), new ListenerAuth(true, false), Optional.empty());
     assertThat(get(servers, "/who", "Authorization", basic("alice", "s3cret")).statusCode())

@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Accounts of the cluster: logins by SMTP and HTTP, limits, console sessions, audit log. */
 @Tag("slow")
@@ -190,27 +191,44 @@ class AccountsTest extends SendApiCase {
   }
 
   @Test
-  void an_event_stream_ends_with_its_key() throws Exception {
+  void an_event_stream_ends_with_its_key() throws Throwable {
     add(account("follower"), Role.SEND, Role.READ);
     AddKeyResponse key = addKey("follower", Role.READ);
+    assertStreamEnds(
+        "follower", "Authorization", "Bearer " + key.getSecret(), () -> removeKey("follower", key));
+  }
+
+  @Test
+  void i12_an_event_stream_ends_with_its_session() throws Throwable {
+    add(account("watcher"), Role.SEND, Role.READ);
+    String cookie = cookie(request("POST", SESSION, login("watcher")));
+    assertStreamEnds(
+        "watcher",
+        "Cookie",
+        cookie,
+        () -> endSessions(EndSessionsRequest.newBuilder().setAccount("watcher")));
+  }
+
+  private static void assertStreamEnds(
+      String account, String header, String value, Executable revoke) throws Throwable {
     CompletableFuture<HttpResponse<InputStream>> opened =
         client.sendAsync(
-            HttpRequest.newBuilder(URI.create(base + "/v1/events"))
-                .header("Authorization", "Bearer " + key.getSecret())
-                .build(),
+            HttpRequest.newBuilder(URI.create(base + "/v1/events")).header(header, value).build(),
             BodyHandlers.ofInputStream());
     try (InputStream events = opened.get().body()) {
-      String login = basic("follower", PASSWORD);
-      assertThat(submit("before@one.example", login).statusCode()).isEqualTo(202);
+      String login = basic(account, PASSWORD);
+      String before = account + "-before@one.example";
+      String after = account + "-after@one.example";
+      assertThat(submit(before, login).statusCode()).isEqualTo(202);
       BufferedReader lines =
           new BufferedReader(new InputStreamReader(events, StandardCharsets.UTF_8));
       String line = lines.readLine();
-      while (!line.contains("before@one.example")) {
+      while (!line.contains(before)) {
         line = lines.readLine();
       }
-      removeKey("follower", key);
-      assertThat(submit("after@one.example", login).statusCode()).isEqualTo(202);
-      assertThat(lines.lines()).noneMatch(later -> later.contains("after@one.example"));
+      revoke.execute();
+      assertThat(submit(after, login).statusCode()).isEqualTo(202);
+      assertThat(lines.lines()).noneMatch(later -> later.contains(after));
     }
   }
 
