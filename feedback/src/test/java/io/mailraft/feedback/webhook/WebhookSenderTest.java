@@ -157,7 +157,7 @@ class WebhookSenderTest {
         filter,
         batch,
         64 << 10,
-        Duration.ofSeconds(5),
+        TIMEOUT,
         List.of(LOOPBACK),
         SecretHeaders.NONE);
   }
@@ -316,6 +316,7 @@ class WebhookSenderTest {
       send(endpoint(hanging.url("/")));
       send(endpoint(working.url("/")));
       submit("ann");
+      awaitEvents(failing, 1);
       awaitEvents(hanging, 1);
       submit("ann");
       awaitEvents(working, 2);
@@ -364,7 +365,11 @@ class WebhookSenderTest {
       receiver.script(_ -> Answer.OK);
       skippedMillis.addAndGet(60_000);
       send(endpoint);
-      awaitEvents(receiver, submitted.size() + 3);
+      // The repeated batch can have fewer than three events, so the number of events is unknown.
+      Await.until(
+          TIMEOUT,
+          "all events",
+          () -> Set.copyOf(events(receiver.requests())).size() >= submitted.size());
       List<Received> requests = receiver.requests();
       assertThat(requests.get(3).id()).isEqualTo(requests.get(2).id());
       assertThat(requests.get(3).body()).isEqualTo(requests.get(2).body());
