@@ -3,11 +3,13 @@ package io.mailraft.torture.check;
 import static java.util.stream.Collectors.toSet;
 
 import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.MemberState;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,13 +30,19 @@ import java.util.function.ObjLongConsumer;
 public final class LeadershipMonitor {
   private static final long POLL_MILLIS = 500;
 
+  /** The default of {@code cluster.leaseTerm}. A lease expires this long after its node stalls. */
+  private static final Duration LEASE_TERM = Duration.ofSeconds(5);
+
   private final LocalCluster cluster;
   private final DisruptionLog disruptions;
   private final ObjLongConsumer<StatusResponse> listener;
   private final Map<String, Long> highest = new HashMap<>();
   private final CountDownLatch stop = new CountDownLatch(1);
   private final Thread thread = Thread.ofVirtual().name("leadership-monitor").unstarted(this::run);
+
+  /** Start of the last poll with an answer. Changes that this poll did not show are newer. */
   private long lastNanos = System.nanoTime();
+
   private int changes;
 
   /**
@@ -84,7 +92,7 @@ public final class LeadershipMonitor {
       while (!stop.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
         long requestedNanos = System.nanoTime();
         List<StatusResponse> statuses = queryNodes();
-        recordChanges(statuses);
+        recordChanges(statuses, requestedNanos);
         statuses.forEach(status -> listener.accept(status, requestedNanos));
       }
     } catch (InterruptedException e) {
@@ -114,11 +122,11 @@ public final class LeadershipMonitor {
     }
   }
 
-  private synchronized void recordChanges(List<StatusResponse> statuses) {
+  private synchronized void recordChanges(List<StatusResponse> statuses, long requestedNanos) {
     long now = System.nanoTime();
     statuses.forEach(status -> recordChanges(status, now));
     if (!statuses.isEmpty()) {
-      lastNanos = now;
+      lastNanos = requestedNanos;
     }
   }
 
@@ -128,12 +136,25 @@ public final class LeadershipMonitor {
         disruptions.addBounded(Set.of(), true, lastNanos, now);
       }
     }
-    for (NodeStatus node : status.getNodesList()) {
-      boolean expired =
-          increased("expired epoch of " + node.getName(), node.getLive() ? 0 : node.getEpoch());
-      if (increased("epoch of " + node.getName(), node.getEpoch()) || expired) {
-        disruptions.addBounded(Set.of(node.getName()), false, lastNanos, now);
-      }
+    // An older state, such as that of a starting node, can lack leases that are valid by now.
+    long applied = status.getGroups(0).getAppliedIndex();
+    boolean isNewest = highest.merge("applied index of control", applied, Math::max) == applied;
+    status.getNodesList().forEach(node -> recordChanges(node, isNewest, now));
+  }
+
+  private void recordChanges(NodeStatus node, boolean isNewest, long now) {
+    String name = node.getName();
+    boolean unreachable =
+        increased("unreachable epoch of " + name, node.getLive() ? 0 : node.getEpoch());
+    if (increased("epoch of " + name, node.getEpoch()) || unreachable) {
+      disruptions.addBounded(Set.of(name), false, lastNanos, now);
+    }
+    // The status has the epoch 0 for an expired lease. The removal of a node explains no duplicate.
+    boolean expired =
+        isNewest && node.getEpoch() == 0 && node.getMember() != MemberState.MEMBER_REMOVING;
+    long epoch = highest.getOrDefault("epoch of " + name, 0L);
+    if (increased("expired epoch of " + name, expired ? epoch : 0)) {
+      disruptions.addBounded(Set.of(name), false, lastNanos - LEASE_TERM.toNanos(), now);
     }
   }
 
