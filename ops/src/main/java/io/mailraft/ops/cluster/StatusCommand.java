@@ -18,7 +18,6 @@ import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.diagnose.TopCommand;
 import io.mailraft.ops.message.SuspensionOptions;
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -34,9 +33,6 @@ import picocli.CommandLine.Command;
           + " node cannot be reached."
     })
 public final class StatusCommand extends AdminCommand implements Callable<Integer> {
-  /** Time for the problems, because the node asks others for them, and some may be down. */
-  private static final Duration PROBLEMS_TIMEOUT = Duration.ofMillis(500);
-
   private static final int PROBLEMS_MAX = 5;
 
   /** Kinds of problems that the first line, the notices and the tables show. */
@@ -81,7 +77,6 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
                 + (status.getReady() ? "ready" : "not ready: " + status.getReason())));
     if (status.getGroupsList().stream()
         .anyMatch(group -> group.getName().equals("control") && group.getLeader().isEmpty())) {
-      // The list of problems can come too late, because it waits for the other nodes.
       out.println(
           "remedy: if this lasts, start the missing nodes, or select another node with --server;"
               + " if a majority is lost permanently, stop this node and run \"mailraft node recover\"");
@@ -173,18 +168,14 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
     List<Problem> problems;
     try {
       problems =
-          client()
-              .call(
-                  TrafficGrpc.getListProblemsMethod(),
-                  ListProblemsRequest.getDefaultInstance(),
-                  PROBLEMS_TIMEOUT)
+          rpc(TrafficGrpc.getListProblemsMethod(), ListProblemsRequest.getDefaultInstance())
               .getProblemsList()
               .stream()
               .filter(problem -> !SHOWN.contains(problem.getKind()))
               .toList();
     } catch (AdminException e) {
       out.println();
-      out.println("Problems are not known yet: see \"mailraft top\"");
+      out.println(ConsoleText.printable("Problems are not known: " + e.getMessage()));
       return;
     }
     if (!problems.isEmpty()) {
