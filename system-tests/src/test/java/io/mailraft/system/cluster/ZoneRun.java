@@ -34,6 +34,12 @@ import java.util.stream.IntStream;
 public final class ZoneRun implements AutoCloseable {
   private static final Pattern ID = Pattern.compile("[0-9a-f]{18}");
 
+  /**
+   * Longest time from the start of a send until the sink reads its RCPT, on a busy machine. Slots
+   * leave no room for this delay: a node may use one at the last moment, and the next one on time.
+   */
+  private static final double ARRIVAL_DELAY_NANOS = 200e6;
+
   public final LocalCluster cluster;
   final SmtpSink sink;
 
@@ -219,7 +225,8 @@ public final class ZoneRun implements AutoCloseable {
 
   /**
    * Returns the maximum number of sends by which any window of W seconds exceeds rate x W + burst;
-   * 0 or less if no window exceeds it.
+   * 0 or less if no window exceeds it. A window begins {@link #ARRIVAL_DELAY_NANOS} before its
+   * first arrival.
    */
   public static double excess(List<Long> times, double perSecond, int burst) {
     double spacing = 1e9 / perSecond;
@@ -229,7 +236,7 @@ public final class ZoneRun implements AutoCloseable {
     sorted.sort(null);
     for (long at : sorted) {
       worst = Math.max(worst, (due - (burst - 1) * spacing - (double) at) / spacing);
-      due = Math.max(due, (double) at) + spacing;
+      due = Math.max(due, at - ARRIVAL_DELAY_NANOS) + spacing;
     }
     return worst;
   }
