@@ -11,6 +11,7 @@ import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.raft.ratis.CacheEviction;
 import io.mailraft.queue.raft.ratis.PeerConnections;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
@@ -550,15 +551,16 @@ public final class GroupReplica
     }
   }
 
-  /** Rejects new proposals, and fails the waiting ones. */
-  public void stopProposing() {
+  /** Rejects new proposals, and fails the waiting ones. Call it before Ratis closes the group. */
+  public void prepareClose() {
     closing = true;
     proposer.close();
+    division().ifPresent(CacheEviction::stop);
   }
 
   @Override
   public void close() {
-    stopProposing();
+    prepareClose();
     machine.close();
     machine.appliedIndex().end(notLeader());
     leadership.changed();

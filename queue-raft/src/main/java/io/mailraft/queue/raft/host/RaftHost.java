@@ -263,7 +263,7 @@ public final class RaftHost implements AutoCloseable {
       return old;
     }
     GroupReplica next = put(group, list);
-    old.stopProposing();
+    old.prepareClose();
     try {
       if (old.division().isPresent()) {
         RaftClientReply reply =
@@ -998,7 +998,7 @@ public final class RaftHost implements AutoCloseable {
       registering.interrupt();
     }
     maintenance.close();
-    replicas.values().forEach(GroupReplica::stopProposing);
+    replicas.values().forEach(GroupReplica::prepareClose);
     RaftServer runningServer = server;
     if (runningServer != null && runningServer.getLifeCycleState() != LifeCycle.State.CLOSED) {
       try {
