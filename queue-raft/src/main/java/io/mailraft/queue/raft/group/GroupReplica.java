@@ -551,7 +551,10 @@ public final class GroupReplica
     }
   }
 
-  /** Rejects new proposals, and fails the waiting ones. Call it before Ratis closes the group. */
+  /**
+   * Rejects new proposals, fails the waiting ones, and ends the {@link CacheEviction}. Call this
+   * method before Ratis closes the group.
+   */
   public void prepareClose() {
     closing = true;
     proposer.close();

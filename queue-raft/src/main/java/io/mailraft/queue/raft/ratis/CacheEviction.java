@@ -8,7 +8,7 @@ import org.apache.ratis.util.AwaitToRun;
 /**
  * Thread of Ratis that evicts entries from the cache of a log. It needs the write lock of the log.
  * Ratis holds this lock while it closes the log and waits for the end of the thread. So the close
- * never ends if a new segment has just woken the thread.
+ * can hang forever if a new segment has just woken the thread.
  */
 public final class CacheEviction {
   private CacheEviction() {}
