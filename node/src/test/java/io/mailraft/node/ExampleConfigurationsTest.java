@@ -1,31 +1,23 @@
 package io.mailraft.node;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.log.LoggingSetup;
+import io.mailraft.node.rig.HttpCaller;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.PeerCertificate;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,20 +36,17 @@ class ExampleConfigurationsTest {
   private static final Path EXAMPLES =
       Path.of(System.getProperty("mailraft.root", ".."), "config", "examples");
   private static final Pattern ENDPOINT = Pattern.compile("\"([0-9.]+:[0-9]+)\"");
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
   private final Map<String, String> endpoints = new HashMap<>();
   private final List<Integer> ports = FreePorts.free(20);
-  private final List<Node> nodes = new ArrayList<>();
+  private final List<TestNode> nodes = new ArrayList<>();
 
   ExampleConfigurationsTest() throws IOException {}
 
   @AfterEach
   void stop() throws Exception {
-    for (Node node : nodes) {
-      node.close();
-    }
+    assertAll(nodes.stream().map(node -> node::close));
   }
 
   /** Returns the address on this machine that replaces one of the examples. */
@@ -87,16 +76,7 @@ class ExampleConfigurationsTest {
       if (!text.contains("cluster:")) {
         text += "cluster: { peers: { n1: \"" + endpoint(name + " Raft") + "\" } }\n";
       }
-      Path file = Files.writeString(directory.resolve(name + ".yaml"), text);
-      LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-      nodes.add(
-          new Node(
-              loaded,
-              Optional.empty(),
-              directory,
-              InstantSource.system(),
-              LoggingSetup.apply(loaded.config().log()),
-              _ -> {}));
+      nodes.add(TestNode.in(directory.resolve(name + "-settings")).open(text));
     }
     List<CompletableFuture<Void>> starts =
         nodes.stream().map(node -> CompletableFuture.runAsync(() -> start(node))).toList();
@@ -105,7 +85,7 @@ class ExampleConfigurationsTest {
     }
   }
 
-  private static void start(Node node) {
+  private static void start(TestNode node) {
     try {
       node.start();
     } catch (Exception e) {
@@ -126,8 +106,7 @@ class ExampleConfigurationsTest {
   @Test
   void the_nodes_of_the_demo_deliver_to_a_local_server() throws Exception {
     AtomicInteger arrived = new AtomicInteger();
-    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(_ -> arrived.incrementAndGet()));
-        HttpClient client = HttpClient.newHttpClient()) {
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(_ -> arrived.incrementAndGet()))) {
       start(
           Map.of(
               "port: 2526",
@@ -137,15 +116,10 @@ class ExampleConfigurationsTest {
           "demo-n1",
           "demo-n2",
           "demo-n3");
-      HttpRequest request =
-          HttpRequest.newBuilder(
-                  URI.create("http://" + endpoint("127.0.0.1:8082") + "/v1/messages"))
-              .header("Content-Type", "application/json")
-              .POST(
-                  BodyPublishers.ofString(
-                      "{\"from\": \"a@example.com\", \"to\": \"b@example.com\", \"text\": \"x\"}"))
-              .build();
-      assertThat(client.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(202);
+      HttpCaller http = nodes.get(1).http();
+      assertThat(http.url()).endsWith(endpoint("127.0.0.1:8082"));
+      String message = "{'from': 'a@example.com', 'to': 'b@example.com', 'text': 'x'}";
+      assertThat(http.post("/v1/messages", message).statusCode()).isEqualTo(202);
       Await.until(TIMEOUT, "the message has arrived", () -> arrived.get() == 1);
     }
   }

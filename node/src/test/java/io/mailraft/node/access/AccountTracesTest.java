@@ -1,27 +1,23 @@
 package io.mailraft.node.access;
 
-import static io.mailraft.node.rig.SigningNode.account;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.QuotaUse;
-import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.ingress.http.v1.OpenApi;
-import io.mailraft.node.rig.ProviderNode;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -49,27 +45,30 @@ class AccountTracesTest {
   /** Part of the name, domains, zone, tag, subject and recipients of the other account. */
   private static final String MARK = "rival";
 
-  private ProviderNode provider;
+  private TestNode node;
+  private Customers customers;
   private final List<String> foreignIds = new ArrayList<>();
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    provider =
-        new ProviderNode(
-            directory,
-            SinkScript.at(SessionStage.RCPT, SinkAction.reply("451 4.2.0 Mailbox is busy")),
+    node =
+        TestNode.in(directory)
+            .http("auth: { required: true }, allow: [127.0.0.1]")
+            .script(SinkScript.at(SessionStage.RCPT, SinkAction.reply("451 4.2.0 Mailbox is busy")))
+            .start(
 """
 zones:
-  default: { SINK }
-  rival-pool: { SINK }
+  default: { $SINK }
+  rival-pool: { $SINK }
 quotas: { accounts: { Outlet: { messages: 1/day } } }
 """);
-    provider.set(account(MARK, "rival.example").setOwnZone("rival-pool").setTrustRouting(true));
-    provider.set(account("spy").setTrustRouting(true));
-    provider.set(account("auditor").addRoles(Role.READ));
+    customers = new Customers(node);
+    node.setAccount(account(MARK, "rival.example").setOwnZone("rival-pool").setTrustRouting(true));
+    node.setAccount(account("spy").setTrustRouting(true));
+    node.setAccount(account("auditor").addRoles(Role.READ));
     for (String zone : List.of("rival-pool", "default")) {
       String id =
-          provider.send(
+          customers.send(
               MARK,
               "rival-client@example.net",
               ", 'subject': 'Offer of rival', 'tags': ['offer', 'rival'], 'zone': '%s'"
@@ -78,23 +77,23 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
       awaitDeferral(MARK, id);
     }
     var _ =
-        ProviderNode.json(
-            provider.http(
+        Customers.json(
+            customers.http(
                 MARK, "POST", "/v1/suppressions", "{'address': 'rival-gone@example.net'}"));
-    String ownId = provider.send("spy", "ada@example.net", ", 'tags': ['offer']");
+    String ownId = customers.send("spy", "ada@example.net", ", 'tags': ['offer']");
     awaitDeferral("spy", ownId);
   }
 
   private void awaitDeferral(String account, String id) throws Exception {
     Await.until(
-        RelayNode.TIMEOUT,
+        TIMEOUT,
         "a deferral",
-        () -> provider.delivery(account, id).get("state").asText().equals("deferred"));
+        () -> customers.delivery(account, id).get("state").asText().equals("deferred"));
   }
 
   @AfterAll
   void stop() throws IOException {
-    provider.close();
+    node.close();
   }
 
   private record Call(String method, String path) {}
@@ -117,7 +116,7 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
             List.of("1"));
     List<Call> calls = new ArrayList<>();
     for (String operation :
-        OpenApi.parse(provider.http("spy", "GET", "/v1/openapi.json", "").body())
+        OpenApi.parse(customers.http("spy", "GET", "/v1/openapi.json", "").body())
             .operations()
             .keySet()) {
       int space = operation.indexOf(' ');
@@ -167,24 +166,19 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
   private String body(String account, Call call) throws Exception {
     if (!call.path().startsWith("/v1/events")) {
       HttpResponse<String> response =
-          provider.http(
+          customers.http(
               account, call.method(), call.path(), call.method().equals("GET") ? "" : "{}");
       return response.statusCode() + " " + response.body();
     }
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      HttpRequest request =
-          HttpRequest.newBuilder(URI.create(provider.node().url() + call.path()))
-              .header("Authorization", ProviderNode.login(account))
-              .build();
-      HttpResponse<Stream<String>> response =
-          client.send(request, HttpResponse.BodyHandlers.ofLines());
-      var _ = provider.send(MARK, "rival-later@example.net", "");
-      String last = provider.send("spy", "ada@example.net", ", 'sendAt': '1d'");
-      try (Stream<String> lines = response.body()) {
-        assertThat(response.statusCode()).as("%s", call).isEqualTo(200);
-        return "200 "
-            + lines.takeWhile(line -> !line.contains(last)).collect(Collectors.joining("\n"));
-      }
+    HttpRequest request = node.http().as(account).request(call.path()).build();
+    HttpResponse<Stream<String>> response =
+        node.http().client().send(request, HttpResponse.BodyHandlers.ofLines());
+    var _ = customers.send(MARK, "rival-later@example.net", "");
+    String last = customers.send("spy", "ada@example.net", ", 'sendAt': '1d'");
+    try (Stream<String> lines = response.body()) {
+      assertThat(response.statusCode()).as("%s", call).isEqualTo(200);
+      return "200 "
+          + lines.takeWhile(line -> !line.contains(last)).collect(Collectors.joining("\n"));
     }
   }
 
@@ -201,10 +195,10 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
 
     assertThat(traces).isEmpty();
     for (String id : foreignIds) {
-      assertThat(provider.get(MARK, "/v1/messages/" + id + "/events").findValuesAsText("type"))
+      assertThat(customers.get(MARK, "/v1/messages/" + id + "/events").findValuesAsText("type"))
           .containsExactly("accepted", "deferred");
     }
-    assertThat(provider.get(MARK, "/v1/suppressions").toString()).contains("rival-gone");
+    assertThat(customers.get(MARK, "/v1/suppressions").toString()).contains("rival-gone");
   }
 
   @Test
@@ -218,17 +212,17 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
 
   @Test
   void counts_and_errors_cover_only_the_own_mail() throws Exception {
-    provider.set(account("idle").setTrustRouting(true));
-    assertThat(provider.get("idle", "/zones"))
+    node.setAccount(account("idle").setTrustRouting(true));
+    assertThat(customers.get("idle", "/zones"))
         .hasToString("[{\"name\":\"default\",\"active\":0,\"deferred\":0,\"held\":0}]");
-    assertThat(provider.get(MARK, "/counter/zone/default").get("deferred").asInt()).isEqualTo(1);
+    assertThat(customers.get(MARK, "/counter/zone/default").get("deferred").asInt()).isEqualTo(1);
     assertThat(errorOfZone("rival-pool"))
         .isEqualTo(errorOfZone("other-pool"))
         .contains("unknown zone");
   }
 
   private String errorOfZone(String zone) {
-    return (provider
+    return (customers
                 .http(
                     "idle",
                     "POST",
@@ -236,41 +230,30 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
                     "{'from': 'app@idle.example', 'to': 'ada@example.net', 'text': 'Hello', 'zone': '%s'}"
                         .formatted(zone))
                 .body()
-            + provider.http("idle", "GET", "/counter/zone/" + zone, "").body())
+            + customers.http("idle", "GET", "/counter/zone/" + zone, "").body())
         .replace(zone, "");
   }
 
   @Test
   void a_later_account_with_the_same_name_inherits_nothing() throws Exception {
-    provider.set(account("shop"));
-    String id = provider.send("shop", "earlier@example.net", "");
+    node.setAccount(account("shop"));
+    String id = customers.send("shop", "earlier@example.net", "");
     var _ =
-        ProviderNode.json(
-            provider.http(
+        Customers.json(
+            customers.http(
                 "shop", "POST", "/v1/suppressions", "{'address': 'earlier-gone@example.net'}"));
-    remove("shop");
+    node.removeAccount("shop");
 
-    provider.set(account("shop"));
+    node.setAccount(account("shop"));
 
-    assertThat(provider.http("shop", "GET", "/v1/messages/" + id, "").statusCode()).isEqualTo(404);
+    assertThat(customers.http("shop", "GET", "/v1/messages/" + id, "").statusCode()).isEqualTo(404);
     for (String path : List.of("/v1/messages", "/v1/suppressions", "/queued/deferred/default")) {
-      assertThat(provider.get("shop", path).toString()).as(path).doesNotContain("earlier");
+      assertThat(customers.get("shop", path).toString()).as(path).doesNotContain("earlier");
     }
   }
 
-  private void remove(String account) throws Exception {
-    var _ =
-        provider
-            .node()
-            .admin()
-            .call(
-                AccountsGrpc.getRemoveAccountMethod(),
-                RemoveAccountRequest.newBuilder().setName(account).build(),
-                RelayNode.TIMEOUT);
-  }
-
   private int statusOfMessage(String account) {
-    return provider
+    return customers
         .http(
             account,
             "POST",
@@ -281,32 +264,28 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
 
   @Test
   void a_later_account_with_the_same_name_has_its_whole_quota() throws Exception {
-    provider.set(account("Outlet"));
-    Await.until(RelayNode.TIMEOUT, "the end of the quota", () -> statusOfMessage("Outlet") == 429);
-    remove("Outlet");
-    provider.set(account("Outlet"));
+    node.setAccount(account("Outlet"));
+    Await.until(TIMEOUT, "the end of the quota", () -> statusOfMessage("Outlet") == 429);
+    node.removeAccount("Outlet");
+    node.setAccount(account("Outlet"));
 
     assertThat(
-            provider
-                .node()
-                .admin()
+            node.admin()
                 .call(
                     ClusterGrpc.getQuotaMethod(),
                     io.mailraft.api.admin.QuotaRequest.newBuilder().setName("outlet").build(),
-                    RelayNode.TIMEOUT)
+                    TIMEOUT)
                 .getUsesList())
         .extracting(QuotaUse::getName, QuotaUse::getUsed)
         .containsExactly(tuple("outlet", 0L));
-    assertThat(provider.send("Outlet", "ada@example.net", "")).isNotEmpty();
+    assertThat(customers.send("Outlet", "ada@example.net", "")).isNotEmpty();
   }
 
   @Test
   void a_new_account_cannot_get_a_suspended_name() throws Exception {
-    provider.set(account("banned"));
+    node.setAccount(account("banned"));
     var _ =
-        provider
-            .node()
-            .admin()
+        node.admin()
             .call(
                 ClusterGrpc.getSuspendMethod(),
                 SuspendRequest.newBuilder()
@@ -314,11 +293,11 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
                     .setAuthor("test")
                     .setReason("spam")
                     .build(),
-                RelayNode.TIMEOUT);
-    provider.set(account("banned").setWeight(2));
-    remove("banned");
+                TIMEOUT);
+    node.setAccount(account("banned").setWeight(2));
+    node.removeAccount("banned");
 
-    assertThatThrownBy(() -> provider.set(account("banned")))
+    assertThatThrownBy(() -> node.setAccount(account("banned")))
         .hasMessageContaining("the name banned is suspended");
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.node.access;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,19 +21,18 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.node.rig.SendApiCase;
+import io.mailraft.testkit.cluster.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,10 +45,9 @@ import org.junit.jupiter.api.function.Executable;
 class AccountsTest extends SendApiCase {
   private static final String PASSWORD = "correct horse";
   private static final String SESSION = "/v1/session";
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static <Q, R> R call(MethodDescriptor<Q, R> method, Q request) throws Exception {
-    return admin.call(method, request, TIMEOUT);
+    return node.admin().call(method, request, TIMEOUT);
   }
 
   private static AccountInfo add(AccountInfo.Builder account, Role... roles) throws Exception {
@@ -90,14 +89,15 @@ class AccountsTest extends SendApiCase {
   private static HttpResponse<String> request(
       String method, String path, String body, String... headers) throws Exception {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(base + path))
+        node.http()
+            .request(path)
             .timeout(TIMEOUT)
             .header("Content-Type", "application/json")
             .method(method, BodyPublishers.ofString(body));
     if (headers.length > 0) {
       request.headers(headers);
     }
-    return client.send(request.build(), BodyHandlers.ofString());
+    return node.http().send(request.build());
   }
 
   private static int status(String path, String authorization) throws Exception {
@@ -115,7 +115,7 @@ class AccountsTest extends SendApiCase {
 
   /** Plain SMTP client. */
   private static final class Smtp implements AutoCloseable {
-    private final Socket socket = new Socket(InetAddress.getLoopbackAddress(), smtpPort);
+    private final Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.smtp().port());
     private final BufferedReader replies =
         new BufferedReader(
             new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
@@ -212,9 +212,11 @@ class AccountsTest extends SendApiCase {
   private static void assertStreamEnds(
       String account, String header, String value, Executable revoke) throws Throwable {
     CompletableFuture<HttpResponse<InputStream>> opened =
-        client.sendAsync(
-            HttpRequest.newBuilder(URI.create(base + "/v1/events")).header(header, value).build(),
-            BodyHandlers.ofInputStream());
+        node.http()
+            .client()
+            .sendAsync(
+                node.http().request("/v1/events").header(header, value).build(),
+                BodyHandlers.ofInputStream());
     try (InputStream events = opened.get().body()) {
       String login = basic(account, PASSWORD);
       String before = account + "-before@one.example";
@@ -335,7 +337,7 @@ class AccountsTest extends SendApiCase {
                 AccountsGrpc.getCreateLoginMethod(),
                 CreateLoginRequest.newBuilder().setAccount(account).build())
             .getUrl();
-    assertThat(url).startsWith(base + "/#login=");
+    assertThat(url).startsWith(node.http().url() + "/#login=");
     return "{\"token\": \"" + url.substring(url.indexOf('=') + 1) + "\"}";
   }
 
@@ -438,7 +440,7 @@ class AccountsTest extends SendApiCase {
     String probe = "{\"recipient\": \"probed@one.example\", \"timeoutMillis\": 30000}";
     assertThat(post("probe", probe, login)).isEqualTo(200);
     assertThat(post("webhooks/first-call/test", "{}", login)).isEqualTo(404);
-    await("the failed call in the audit log", () -> !audit("first-call").isEmpty());
+    Await.until(TIMEOUT, "the failed call in the audit log", () -> !audit("first-call").isEmpty());
     for (int calls = 0; calls < 300 || !audit("flood-150.").isEmpty(); calls++) {
       assertThat(calls).as("calls until entries are deleted").isLessThan(2_000);
       assertThat(post("webhooks/flood-" + calls + ".x/test", "{}", login)).isEqualTo(404);
@@ -456,7 +458,7 @@ class AccountsTest extends SendApiCase {
           "{\"operation\": \"%s\", \"run\": true, \"reason\": \"invented\"}".formatted(action);
       assertThat(post("operations", operation, login)).isEqualTo(400);
     }
-    await("the failed calls in the audit log", () -> audit("invented").size() == 2);
+    Await.until(TIMEOUT, "the failed calls in the audit log", () -> audit("invented").size() == 2);
     for (AuditEntry entry : audit("invented")) {
       assertThat(entry.getSerializedSize()).isLessThan(4_000);
       assertThat(entry.getAction()).isEqualTo("create operation");
@@ -471,7 +473,7 @@ class AccountsTest extends SendApiCase {
     var _ = cookie(request("POST", SESSION, token));
     remove("watched");
     assertThatThrownBy(() -> remove("watched")).isInstanceOf(AdminRefusedException.class);
-    await("the failed change in the audit log", () -> audit("watched").size() >= 6);
+    Await.until(TIMEOUT, "the failed change in the audit log", () -> audit("watched").size() >= 6);
     List<AuditEntry> entries = audit("watched");
     assertThat(entries)
         .extracting(AuditEntry::getAction)

@@ -1,18 +1,13 @@
 package io.mailraft.node.access;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.node.rig.SigningNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.ExternalAddress;
 import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.compose.NodeCredentials;
 import java.io.BufferedReader;
@@ -22,7 +17,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -42,50 +36,16 @@ class ClientsWithoutAccountTest {
   private static final String SEND = "POST /send";
 
   @TempDir private Path directory;
-  private final List<Integer> ports = FreePorts.free(5);
-  private final int smtp = ports.get(0);
-  private final int http = ports.get(1);
-  private final int metrics = ports.get(2);
-  private final int raft = ports.get(3);
 
-  ClientsWithoutAccountTest() throws IOException {}
-
-  private Node start(String settings) throws Exception {
-    Path file =
-        Files.writeString(
-            directory.resolve("mailraft.yaml"),
-            settings
-                + "admin: { listen: '127.0.0.1:%d' }\ndns: { servers: ['127.0.0.1:9'] }\n"
-                    .formatted(ports.get(4)));
-    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-    Node node =
-        new Node(
-            loaded,
-            Optional.empty(),
-            directory,
-            InstantSource.system(),
-            LoggingSetup.apply(loaded.config().log()),
-            _ -> {});
-    node.start();
-    return node;
-  }
-
-  private Node startWithHttp(String keys) throws Exception {
-    return start(
-        """
-        node: { dataDir: "%s" }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d" }
-        http: { listen: "127.0.0.1:%d", allow: [0.0.0.0/0], %s }
-        """
-            .formatted(directory.resolve("data"), raft, smtp, http, keys));
+  private TestNode startWithHttp(String keys) throws Exception {
+    return TestNode.in(directory).http("allow: [0.0.0.0/0], " + keys).start();
   }
 
   /** Sends a request from an address of this machine to loopback, and returns its status. */
   private static int status(InetAddress from, int port, String request, String... headers)
       throws IOException {
     try (Socket socket = new Socket(LOOPBACK, port, from, 0)) {
-      socket.setSoTimeout((int) SigningNode.TIMEOUT.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       StringBuilder text = new StringBuilder(request + " HTTP/1.1\r\nHost: 127.0.0.1\r\n");
       for (String header : headers) {
         text.append(header).append("\r\n");
@@ -99,7 +59,8 @@ class ClientsWithoutAccountTest {
 
   @Test
   void i12_by_default_only_clients_on_loopback_have_http_rights() throws Exception {
-    try (var _ = startWithHttp("proxies: [127.0.0.2]")) {
+    try (TestNode node = startWithHttp("proxies: [127.0.0.2]")) {
+      int http = node.http().port();
       assertThat(status(LOOPBACK, http, READ)).isEqualTo(200);
       assertThat(status(LOOPBACK, http, SEND)).isEqualTo(415);
       for (String request : List.of(READ, SEND)) {
@@ -117,7 +78,8 @@ class ClientsWithoutAccountTest {
 
   @Test
   void i12_rights_that_the_settings_name_apply_to_all_allowed_clients() throws Exception {
-    try (var _ = startWithHttp("proxies: [127.0.0.2], anonymous: [send]")) {
+    try (TestNode node = startWithHttp("proxies: [127.0.0.2], anonymous: [send]")) {
+      int http = node.http().port();
       assertThat(status(PROXY, http, SEND, "X-Forwarded-For: 192.0.2.7")).isEqualTo(415);
       assertThat(status(PROXY, http, READ, "X-Forwarded-For: 192.0.2.7")).isEqualTo(403);
     }
@@ -130,6 +92,11 @@ class ClientsWithoutAccountTest {
   @Test
   void i12_the_settings_for_compose_require_accounts() throws Exception {
     NodeCredentials.main(new String[] {directory.toString(), "127.0.0.1"});
+    List<Integer> ports = FreePorts.free(4);
+    int smtp = ports.get(0);
+    int http = ports.get(1);
+    int metrics = ports.get(2);
+    int raft = ports.get(3);
     String settings =
         Files.readString(PACKAGING.resolve("compose/mailraft.yaml"))
             .replaceAll("/run/secrets|/var/lib/mailraft", directory.toString())
@@ -138,9 +105,8 @@ class ClientsWithoutAccountTest {
             .replace("0.0.0.0:8080", "127.0.0.1:" + http)
             .replace("0.0.0.0:9464", "127.0.0.1:" + metrics)
             .replace("10.0.0.0/8", "127.0.0.0/8");
-    try (var _ = start(settings);
-        SmtpClientSession session =
-            SmtpClientSession.open(SmtpSink.loopback(smtp), SigningNode.TIMEOUT)) {
+    try (TestNode node = TestNode.in(directory).open(settings + "admin: { $LISTEN }\n").start();
+        SmtpClientSession session = node.smtp().connect()) {
       assertThat(session.command("MAIL FROM:<a@example.com>").code()).isEqualTo(530);
       assertThat(status(LOOPBACK, http, READ)).isEqualTo(401);
       assertThat(status(LOOPBACK, http, SEND)).isEqualTo(401);

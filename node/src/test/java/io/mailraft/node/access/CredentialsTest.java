@@ -1,25 +1,22 @@
 package io.mailraft.node.access;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.mailraft.api.admin.Role;
-import io.mailraft.node.rig.HookedNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.policy.http.HookServer;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -33,24 +30,21 @@ import org.junit.jupiter.api.io.TempDir;
 /** Credentials with which a node calls applications, and who can see them. */
 @Tag("slow")
 final class CredentialsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String TO = "ada@example.net";
   private static final Pattern ADMIN_PATH = Pattern.compile("\"(/v1/admin/[a-z/-]+)\"");
   private static final String TOKEN = "T0KEN";
-  private static final String PASSWORD = "correct horse";
 
   /** Value of the field X-Key by the path of the last request. */
   private final Map<String, String> keys = new ConcurrentHashMap<>();
 
   private final HookServer server = new HookServer(this::answer);
   private final String url = server.config("", TIMEOUT).url().toString();
-  private final HttpClient client = HttpClient.newHttpClient();
   @TempDir private Path directory;
 
   CredentialsTest() throws IOException {}
 
   @AfterEach
   void stop() {
-    client.close();
     server.close();
   }
 
@@ -70,14 +64,8 @@ final class CredentialsTest {
     return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
   }
 
-  private String call(HookedNode node, String account, String method, String path) {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(node.http() + path))
-            .header("Authorization", "Basic " + base64(account + ":" + PASSWORD))
-            .header("Content-Type", "application/json")
-            .method(method, BodyPublishers.ofString(method.equals("GET") ? "" : "{}"))
-            .build();
-    return client.sendAsync(request, BodyHandlers.ofString()).join().body();
+  private String call(TestNode node, String account, String method, String path) {
+    return node.http().as(account).send(method, path, method.equals("GET") ? "" : "{}").body();
   }
 
   @Test
@@ -95,26 +83,26 @@ final class CredentialsTest {
         """
             .replace("KEY", "secretHeaders: { X-Key: shop }")
             .replace("URL", url);
-    try (HookedNode node = new HookedNode(directory, settings)) {
-      assertThat(node.send(0, "ann@example.com", "Subject: missing").code()).isEqualTo(451);
-      node.secret("shop", "two\nlines");
-      assertThat(node.send(0, "ann@example.com", "Subject: invalid").code()).isEqualTo(451);
+    try (TestNode node = TestNode.in(directory).start(settings)) {
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: missing").code()).isEqualTo(451);
+      node.setSecret("shop", "two\nlines");
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: invalid").code()).isEqualTo(451);
       assertThat(keys).isEmpty();
 
-      node.secret("shop", "Bearer one\n");
-      node.secret("signing", "whsec_" + base64("x".repeat(32)));
-      try (SmtpClientSession session = node.connect(0)) {
+      node.setSecret("shop", "Bearer one\n");
+      node.setSecret("signing", "whsec_" + base64("x".repeat(32)));
+      try (SmtpClientSession session = node.smtp().connect()) {
         assertThat(session.command("AUTH PLAIN " + base64("\0ann\0secret")).code()).isEqualTo(235);
       }
-      assertThat(node.accepts("valid")).isTrue();
+      assertThat(node.smtp().accepts("valid")).isTrue();
       assertThat(call(node, "ann", "GET", "/v1/messages")).doesNotContain("Bearer one");
       Await.until(
-          TIMEOUT, "the webhook", () -> node.accepts("more") && keys.containsKey("/events"));
+          TIMEOUT, "the webhook", () -> node.smtp().accepts("more") && keys.containsKey("/events"));
       assertThat(keys).containsOnlyKeys("/auth", "/config", "/json", "/events");
       assertThat(keys.values()).containsOnly("Bearer one");
 
-      node.secret("shop", "Bearer two");
-      assertThat(node.accepts("new secret")).isTrue();
+      node.setSecret("shop", "Bearer two");
+      assertThat(node.smtp().accepts("new secret")).isTrue();
       assertThat(keys).containsEntry("/json", "Bearer two");
     }
   }
@@ -146,10 +134,10 @@ final class CredentialsTest {
             shop: { url: "URL/events/T0KEN", secret: signing, allowedNetworks: [127.0.0.0/8] }
         """
             .replace("URL", url);
-    try (HookedNode node = new HookedNode(directory, "")) {
-      node.account("boss", PASSWORD, Role.ADMIN);
-      node.account("helper", PASSWORD, Role.OPERATE);
-      node.secret("signing", "whsec_" + base64("x".repeat(32)));
+    try (TestNode node = TestNode.in(directory).start()) {
+      node.setAccount(account("boss").clearRoles().addRoles(Role.ADMIN));
+      node.setAccount(account("helper").clearRoles().addRoles(Role.OPERATE));
+      node.setSecret("signing", "whsec_" + base64("x".repeat(32)));
       node.apply(document);
       node.apply(document + "blocklistPause: 7h\n");
       assertThatThrownBy(() -> node.apply("version: 1\n" + document)).hasMessageContaining(TOKEN);
@@ -157,7 +145,7 @@ final class CredentialsTest {
           TIMEOUT,
           "failures of webhook, plugin and document",
           () ->
-              node.accepts("event")
+              node.smtp().accepts("event")
                   && call(node, "boss", "GET", "/v1/admin/webhooks").contains("Cannot POST")
                   && call(node, "boss", "GET", "/readyz").contains("plugin database")
                   && call(node, "boss", "GET", "/v1/admin/audit").contains("nothing was changed"));

@@ -1,6 +1,7 @@
 package io.mailraft.node.access;
 
-import static io.mailraft.node.rig.SigningNode.account;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,8 +14,7 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.WhyRequest;
 import io.mailraft.api.client.AdminClient;
-import io.mailraft.node.rig.ProviderNode;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -49,22 +49,24 @@ class FairTurnsTest {
    */
   private static final int OVERTAKING_MAX = 20;
 
-  private ProviderNode provider;
+  private TestNode node;
+  private Customers customers;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    provider =
-        new ProviderNode(
-            directory,
-            FairTurnsTest::answer,
+    node =
+        TestNode.in(directory)
+            .http("auth: { required: true }, allow: [127.0.0.1]")
+            .script(FairTurnsTest::answer)
+            .start(
 """
 reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [private] }
 quotas: { accounts: { default: { highPriority: 1000/day }, eager: { highPriority: 1/day } } }
 zones:
-  default: { SINK }
-  slow: { SINK, throttle: 5/second, recipientDomains: [slow.example] }
-  private: { SINK, routingHeaders: { x-pool: private } }
-  mixed: { SINK, throttle: 5/second, recipientDomains: ["*.mixed.example"] }
+  default: { $SINK }
+  slow: { $SINK, throttle: 5/second, recipientDomains: [slow.example] }
+  private: { $SINK, routingHeaders: { x-pool: private } }
+  mixed: { $SINK, throttle: 5/second, recipientDomains: ["*.mixed.example"] }
 receivers:
   a.mixed.example: { rate: 1000/second }
   b.mixed.example: { rate: 1000/second }
@@ -73,19 +75,25 @@ receivers:
   e.mixed.example: { rate: 1000/second }
   f.mixed.example: { rate: 1000/second }
 """);
+    customers = new Customers(node);
     for (String name : List.of("campaign", "login", "eager", "listed", "bulk")) {
-      provider.set(account(name).setTrustRouting(true));
+      node.setAccount(account(name).setTrustRouting(true));
     }
-    provider.set(account("auditor").addRoles(Role.READ));
-    provider.set(
+    node.setAccount(account("auditor").addRoles(Role.READ));
+    node.setAccount(
         account("bank")
             .setOwnZone("private")
             .setReturnPathDomain("bounces.bank.example")
             .setPriority("low"));
     sendMany("campaign", "slow.example", BACKLOG / 2);
     sendMany("campaign", "slow.example", BACKLOG / 2);
-    Await.until(
-        RelayNode.TIMEOUT, "the start of the campaign", () -> provider.received().size() > 5);
+    Await.until(TIMEOUT, "the start of the campaign", () -> node.inbox().messages().size() > 5);
+  }
+
+  /** Waits for the message to a recipient, and returns its index in the inbox. */
+  private int awaitArrival(String recipient) throws Exception {
+    var message = node.inbox().awaitTo(recipient);
+    return node.inbox().messages().indexOf(message);
   }
 
   private void sendMany(String account, String domain, int count) {
@@ -97,8 +105,8 @@ receivers:
                         .formatted(account, account, i, domain))
             .collect(Collectors.joining(","));
     var _ =
-        ProviderNode.json(
-            provider.http(
+        Customers.json(
+            customers.http(
                 account, "POST", "/v1/messages/batch", "{'messages': [" + messages + "]}"));
   }
 
@@ -114,23 +122,23 @@ receivers:
 
   @AfterAll
   void stop() throws IOException {
-    provider.close();
+    node.close();
   }
 
   private void assertGoesAhead(String recipient) throws Exception {
-    int before = provider.received().size();
-    int index = provider.awaitArrival(recipient);
-    assertThat(provider.received().subList(Math.min(before, index), index))
+    int before = node.inbox().messages().size();
+    int index = awaitArrival(recipient);
+    assertThat(node.inbox().messages().subList(Math.min(before, index), index))
         .filteredOn(message -> message.mailFrom().equals("app@campaign.example"))
         .hasSizeLessThan(OVERTAKING_MAX);
-    assertThat(provider.get("campaign", "/counter/zone/slow").get("active").asInt())
+    assertThat(customers.get("campaign", "/counter/zone/slow").get("active").asInt())
         .as("backlog")
         .isGreaterThan(2 * OVERTAKING_MAX);
   }
 
   @Test
   void i15_a_message_of_another_account_does_not_wait_for_the_campaign() throws Exception {
-    var _ = provider.send("login", "code@slow.example", "");
+    var _ = customers.send("login", "code@slow.example", "");
     assertGoesAhead("code@slow.example");
   }
 
@@ -138,48 +146,45 @@ receivers:
   void i15_a_high_message_of_the_same_account_does_not_wait_and_loses_its_header_field()
       throws Exception {
     String id =
-        provider.send(
+        customers.send(
             "campaign", "urgent@slow.example", ", 'headers': {'X-Mailraft-Priority': 'High'}");
     assertGoesAhead("urgent@slow.example");
     assertThat(
             new String(
-                provider.received().get(provider.awaitArrival("urgent@slow.example")).content(),
-                UTF_8))
+                node.inbox().messages().get(awaitArrival("urgent@slow.example")).content(), UTF_8))
         .doesNotContainIgnoringCase("X-Mailraft-Priority");
-    assertThat(provider.delivery("campaign", id).get("priority").asText()).isEqualTo("high");
+    assertThat(customers.delivery("campaign", id).get("priority").asText()).isEqualTo("high");
   }
 
   @Test
   void waiting_mail_has_an_estimate_until_an_operation_lets_it_go_first() throws Exception {
     String id =
-        provider.send("campaign", "last@slow.example", ", 'priority': 'high', 'tags': ['sale']");
+        customers.send("campaign", "last@slow.example", ", 'priority': 'high', 'tags': ['sale']");
     Await.until(
-        RelayNode.TIMEOUT,
-        "the pace is known",
-        () -> provider.delivery("campaign", id).has("estimated"));
-    JsonNode own = provider.delivery("campaign", id);
+        TIMEOUT, "the pace is known", () -> customers.delivery("campaign", id).has("estimated"));
+    JsonNode own = customers.delivery("campaign", id);
     assertThat(own.get("priority").asText())
         .as("the field of Nodemailer has no effect")
         .isEqualTo("normal");
     assertThat(own.has("ahead")).isFalse();
-    int backlog = provider.get("campaign", "/counter/zone/slow").get("active").asInt();
-    assertThat(provider.delivery("auditor", id).get("ahead").asInt())
+    int backlog = customers.get("campaign", "/counter/zone/slow").get("active").asInt();
+    assertThat(customers.delivery("auditor", id).get("ahead").asInt())
         .isBetween(backlog / 2, BACKLOG + 10);
     // The zone sends 5 messages a second at most, after its burst.
     Instant earliest = Instant.now().plusSeconds(backlog / 20);
     assertThat(Instant.parse(own.get("estimated").asText())).isAfter(earliest);
     assertThat(
             Instant.parse(
-                provider.get("campaign", "/v1/estimate?tag=sale").get("estimatedEnd").asText()))
+                customers.get("campaign", "/v1/estimate?tag=sale").get("estimatedEnd").asText()))
         .isAfter(earliest);
-    assertThat(provider.get("login", "/v1/estimate?tag=sale").get("queued").asBoolean()).isFalse();
-    AdminClient admin = provider.node().admin();
+    assertThat(customers.get("login", "/v1/estimate?tag=sale").get("queued").asBoolean()).isFalse();
+    AdminClient admin = node.admin();
     assertThat(
             admin
                 .call(
                     QueueAdminGrpc.getWhyMethod(),
                     WhyRequest.newBuilder().setId(id).build(),
-                    RelayNode.TIMEOUT)
+                    TIMEOUT)
                 .getDeliveries(0)
                 .getAhead())
         .isGreaterThan(backlog / 2);
@@ -194,10 +199,10 @@ receivers:
                 .setReason("urgent")
                 .setPriority("high")
                 .build(),
-            RelayNode.TIMEOUT);
+            TIMEOUT);
 
     assertGoesAhead("last@slow.example");
-    assertThat(provider.get("campaign", "/v1/messages/" + id + "/events").toString())
+    assertThat(customers.get("campaign", "/v1/messages/" + id + "/events").toString())
         .contains("prioritized");
   }
 
@@ -205,17 +210,17 @@ receivers:
   void high_mail_beyond_the_quota_is_normal_and_its_timeline_says_so() {
     List<String> ids =
         IntStream.range(0, 3)
-            .mapToObj(_ -> provider.send("eager", "ada@example.net", ", 'queuePriority': 'high'"))
+            .mapToObj(_ -> customers.send("eager", "ada@example.net", ", 'queuePriority': 'high'"))
             .toList();
     // The day of the quota can end between two of them.
-    assertThat(provider.delivery("eager", ids.getFirst()).get("priority").asText())
+    assertThat(customers.delivery("eager", ids.getFirst()).get("priority").asText())
         .isEqualTo("high");
     assertThat(ids)
         .anySatisfy(
             id -> {
-              assertThat(provider.delivery("eager", id).get("priority").asText())
+              assertThat(customers.delivery("eager", id).get("priority").asText())
                   .isEqualTo("normal");
-              assertThat(provider.get("eager", "/v1/messages/" + id + "/events").toString())
+              assertThat(customers.get("eager", "/v1/messages/" + id + "/events").toString())
                   .contains("priority normal instead of high");
             });
   }
@@ -227,12 +232,12 @@ receivers:
       sendMany("bulk", domain + ".mixed.example", 100);
     }
     sendMany("login", "f.mixed.example", 30);
-    int first = provider.awaitArrival("login0@f.mixed.example");
+    int first = awaitArrival("login0@f.mixed.example");
 
-    int last = provider.awaitArrival("login29@f.mixed.example");
+    int last = awaitArrival("login29@f.mixed.example");
 
     // With one turn for each domain, the other account would have sent 150 messages.
-    assertThat(provider.received().subList(Math.min(first, last), last))
+    assertThat(node.inbox().messages().subList(Math.min(first, last), last))
         .filteredOn(message -> message.mailFrom().equals("app@bulk.example"))
         .hasSizeLessThan(60);
   }
@@ -242,7 +247,7 @@ receivers:
     for (String field :
         List.of("'queuePriority': 'urgent'", "'headers': {'X-Mailraft-Priority': '1'}")) {
       HttpResponse<String> response =
-          provider.http(
+          customers.http(
               "login",
               "POST",
               "/v1/messages",
@@ -257,26 +262,26 @@ receivers:
   @Test
   void an_account_has_its_own_zone_return_paths_and_priority_and_others_cannot_enter_the_zone()
       throws Exception {
-    JsonNode own = provider.delivery("bank", provider.send("bank", "client@slow.example", ""));
+    JsonNode own = customers.delivery("bank", customers.send("bank", "client@slow.example", ""));
     assertThat(own.get("zone").asText()).isEqualTo("private");
     assertThat(own.get("priority").asText()).isEqualTo("low");
-    int index = provider.awaitArrival("client@slow.example");
-    assertThat(provider.received().get(index).mailFrom())
+    int index = awaitArrival("client@slow.example");
+    assertThat(node.inbox().messages().get(index).mailFrom())
         .startsWith("bounce-")
         .endsWith("@bounces.bank.example");
     for (String header : List.of("X-Sending-Zone", "X-Pool")) {
       String id =
-          provider.send(
+          customers.send(
               "login", "ada@example.net", ", 'headers': {'%s': 'private'}".formatted(header));
-      assertThat(provider.delivery("login", id).get("zone").asText()).isEqualTo("default");
+      assertThat(customers.delivery("login", id).get("zone").asText()).isEqualTo("default");
     }
     assertThat(zoneByRouteCommand("bank")).isEqualTo("private");
     assertThat(zoneByRouteCommand("login", "X-Sending-Zone: private", "X-Pool: private"))
         .isEqualTo("default");
-    provider.set(account("narrow").addZones("private"));
+    node.setAccount(account("narrow").addZones("private"));
     assertThatThrownBy(() -> zoneByRouteCommand("narrow"))
         .hasMessageContaining("the account narrow cannot use the zone default");
-    assertThatThrownBy(() -> provider.set(account("typo").setOwnZone("privat")))
+    assertThatThrownBy(() -> node.setAccount(account("typo").setOwnZone("privat")))
         .hasMessageContaining("has no zone privat");
   }
 
@@ -287,10 +292,8 @@ receivers:
             .addRecipients("ada@example.net")
             .addAllHeaders(List.of(headers))
             .build();
-    return provider
-        .node()
-        .admin()
-        .call(DiagnosticsGrpc.getRouteMethod(), request, RelayNode.TIMEOUT)
+    return node.admin()
+        .call(DiagnosticsGrpc.getRouteMethod(), request, TIMEOUT)
         .getRoutes(0)
         .getZone();
   }
@@ -298,29 +301,29 @@ receivers:
   @Test
   void an_account_cannot_defeat_the_retry_schedule_and_retries_keep_their_priority()
       throws Exception {
-    String id = provider.send("login", "later@example.org", ", 'queuePriority': 'low'");
+    String id = customers.send("login", "later@example.org", ", 'queuePriority': 'low'");
     for (int attempts = 1; attempts <= 4; attempts++) {
       int expected = attempts;
       Await.until(
-          RelayNode.TIMEOUT,
+          TIMEOUT,
           "attempt " + attempts,
-          () -> provider.delivery("login", id).get("attempts").asInt() == expected);
-      assertThat(provider.http("login", "POST", "/v1/messages/" + id + "/retry", "").statusCode())
+          () -> customers.delivery("login", id).get("attempts").asInt() == expected);
+      assertThat(customers.http("login", "POST", "/v1/messages/" + id + "/retry", "").statusCode())
           .isEqualTo(attempts < 4 ? 200 : 429);
     }
-    assertThat(provider.http("login", "PUT", "/message/" + id + "/1", "").statusCode())
+    assertThat(customers.http("login", "PUT", "/message/" + id + "/1", "").statusCode())
         .isEqualTo(429);
-    assertThat(provider.delivery("login", id).get("priority").asText()).isEqualTo("low");
+    assertThat(customers.delivery("login", id).get("priority").asText()).isEqualTo("low");
   }
 
   @Test
   void refusals_that_name_a_sender_slow_down_only_this_sender() throws Exception {
     AtomicInteger sent = new AtomicInteger();
     Await.until(
-        RelayNode.TIMEOUT,
+        TIMEOUT,
         "an automatic action",
         () -> {
-          var _ = provider.send("listed", "r" + sent.incrementAndGet() + "@example.net", "");
+          var _ = customers.send("listed", "r" + sent.incrementAndGet() + "@example.net", "");
           return !actions().isEmpty();
         });
     assertThat(actions())
@@ -332,13 +335,13 @@ receivers:
     sendMany("listed", "example.net", 500);
     sendMany("eager", "example.net", 200);
 
-    var _ = provider.awaitArrival("eager199@example.net");
+    var _ = awaitArrival("eager199@example.net");
     // With one limit for both, they would have taken turns.
-    assertThat(provider.get("listed", "/counter/zone/default").get("active").asInt())
+    assertThat(customers.get("listed", "/counter/zone/default").get("active").asInt())
         .isGreaterThan(350);
   }
 
   private List<JsonNode> actions() {
-    return provider.get("auditor", "/v1/admin/status").path("actions").valueStream().toList();
+    return customers.get("auditor", "/v1/admin/status").path("actions").valueStream().toList();
   }
 }

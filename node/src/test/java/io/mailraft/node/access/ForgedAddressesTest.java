@@ -2,7 +2,7 @@ package io.mailraft.node.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.node.rig.HookedNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
@@ -43,22 +43,22 @@ final class ForgedAddressesTest {
           pass
       """;
 
-  private HookedNode node;
+  private TestNode node;
   private int port;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     port = FreePorts.free(1).getFirst();
     node =
-        new HookedNode(
-            directory,
-            """
+        TestNode.in(directory)
+            .start(
+                """
             reportListener: { listen: "127.0.0.1:%d" }
             reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
             rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com, acceptShortHashes: true } }
             """
-                .formatted(port));
-    node.secret("srs", "tops3cr3t");
+                    .formatted(port));
+    node.setSecret("srs", "tops3cr3t");
     String valid = address("alice", 10);
     Await.until(
         Duration.ofSeconds(60), "the key", () -> codes("127.0.0.1", valid).equals(List.of("250")));

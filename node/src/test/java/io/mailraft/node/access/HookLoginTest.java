@@ -1,27 +1,22 @@
 package io.mailraft.node.access;
 
-import static io.mailraft.node.rig.SigningNode.Port.OPEN;
-import static io.mailraft.node.rig.SigningNode.account;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.api.admin.Role;
-import io.mailraft.node.rig.HookedNode;
-import io.mailraft.node.rig.SigningNode;
+import io.mailraft.node.rig.DkimSignatures;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -34,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class HookLoginTest {
   private static final String TO = "ada@example.net";
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOGIN =
       "AUTH PLAIN " + Base64.getEncoder().encodeToString("\0ann\0secret".getBytes(UTF_8));
 
@@ -54,6 +48,7 @@ class HookLoginTest {
 
   @TempDir private Path directory;
   private HttpServer application;
+  private DkimSignatures dkim;
 
   @BeforeEach
   void start() throws IOException {
@@ -93,25 +88,26 @@ class HookLoginTest {
     exchange.close();
   }
 
-  private SigningNode node(String settings) throws Exception {
-    SigningNode node =
-        new SigningNode(
-            directory,
-            settings.formatted("http://127.0.0.1:" + application.getAddress().getPort()));
-    node.keys("a.example", "b.example");
-    node.set(account("a", "a.example"));
-    node.set(account("b", "b.example"));
+  private TestNode node(String settings) throws Exception {
+    TestNode node =
+        TestNode.in(directory)
+            .start(
+                "zones: { default: { $SINK }, returned: { $SINK, recipientDomains: [returned.example] } }\n"
+                    + settings.formatted("http://127.0.0.1:" + application.getAddress().getPort()));
+    dkim = new DkimSignatures(node, "a.example", "b.example");
+    node.setAccount(account("a", "a.example"));
+    node.setAccount(account("b", "b.example"));
     return node;
   }
 
-  private static Reply send(SigningNode node, String login, String domain) throws IOException {
-    return node.send(OPEN, login, "ceo@" + domain, TO, "From: ceo@" + domain);
+  private static Reply send(TestNode node, String login, String domain) throws IOException {
+    return node.smtp().as(login).send("ceo@" + domain, TO, "From: ceo@" + domain);
   }
 
-  private static void assertLimitsOfTheHook(SigningNode node) throws Exception {
+  private void assertLimitsOfTheHook(TestNode node) throws Exception {
     assertThat(send(node, "stranger", "b.example").text()).contains("is reserved");
     assertThat(send(node, "stranger", "free.example").code()).isEqualTo(250);
-    assertThat(node.signers(send(node, "own", "b.example"))).containsExactly("b.example");
+    assertThat(dkim.signers(send(node, "own", "b.example"))).containsExactly("b.example");
     assertThat(send(node, "own", "free.example").text()).contains("cannot send mail from");
     assertThat(send(node, "zoned", "free.example").text()).contains("cannot use the zone default");
   }
@@ -119,29 +115,35 @@ class HookLoginTest {
   @Test
   void i12_a_login_gets_the_limits_of_its_account_or_those_that_the_hook_returns()
       throws Exception {
-    try (SigningNode node =
-        node("hooks: { http: { app: { url: '%s/json', events: [auth] } } }\n")) {
+    try (TestNode node = node("hooks: { http: { app: { url: '%s/json', events: [auth] } } }\n")) {
       assertLimitsOfTheHook(node);
-      assertThat(node.signers(send(node, "anna", "a.example"))).containsExactly("a.example");
+      assertThat(dkim.signers(send(node, "anna", "a.example"))).containsExactly("a.example");
       assertThat(send(node, "anna", "free.example").text()).contains("cannot send mail from");
       String json = "{'from': 'ceo@b.example', 'to': '" + TO + "', 'text': 'x'}";
-      assertThat(node.http("anna", "/v1/messages", json).statusCode()).isEqualTo(403);
-      assertThat(node.http("empty", "/v1/messages", json).statusCode()).isEqualTo(503);
+      assertThat(node.http().as("anna").post("/v1/messages", json).statusCode()).isEqualTo(403);
+      assertThat(node.http().as("empty").post("/v1/messages", json).statusCode()).isEqualTo(503);
 
-      node.set(account("operator").clearRoles().addRoles(Role.OPERATE));
-      assertThat(node.http("otto", "/v1/admin/status", "").statusCode()).isEqualTo(403);
+      node.setAccount(account("operator").clearRoles().addRoles(Role.OPERATE));
+      assertThat(node.http().as("otto").get("/v1/admin/status").statusCode()).isEqualTo(403);
       assertThat(send(node, "otto", "free.example").text()).contains("the right to send");
 
-      try (SmtpClientSession session = node.connect(OPEN, "anna")) {
-        node.set(account("a", "other.example"));
+      try (SmtpClientSession session = node.smtp().as("anna").connect()) {
+        node.setAccount(account("a", "other.example"));
         assertThat(session.command("MAIL FROM:<ceo@a.example>").code()).isEqualTo(421);
       }
       assertThat(send(node, "anna", "a.example").code()).as("a cached login").isEqualTo(550);
     }
   }
 
-  private static int mailFrom(HookedNode node, int listener) {
-    try (SmtpClientSession session = node.connect(listener)) {
+  private TestNode startWithProxyListener(String hooks) throws Exception {
+    return TestNode.in(directory)
+        .smtp("name: local")
+        .smtp("name: proxied, " + BEHIND_PROXY)
+        .start(hooks);
+  }
+
+  private static int mailFrom(TestNode node, String listener) {
+    try (SmtpClientSession session = node.smtp(listener).connect()) {
       return session.command("MAIL FROM:<ann@example.com>").code();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -154,61 +156,57 @@ class HookLoginTest {
     String hooks =
         "hooks: { http: { app: { url: 'http://127.0.0.1:%d/zonemta', events: [auth], format: zonemta } } }\n"
             .formatted(application.getAddress().getPort());
-    try (HookedNode node = new HookedNode(directory, hooks, BEHIND_PROXY)) {
-      assertThat(mailFrom(node, 0)).as("on loopback").isEqualTo(250);
-      assertThat(mailFrom(node, 1)).isEqualTo(530);
-      try (SmtpClientSession session = node.connect(1)) {
+    try (TestNode node = startWithProxyListener(hooks)) {
+      assertThat(mailFrom(node, "local")).as("on loopback").isEqualTo(250);
+      assertThat(mailFrom(node, "proxied")).isEqualTo(530);
+      try (SmtpClientSession session = node.smtp("proxied").connect()) {
         assertThat(session.command(LOGIN).code()).isEqualTo(235);
         assertThat(session.command("MAIL FROM:<ann@example.com>").code()).isEqualTo(250);
       }
 
       node.apply("");
-      Await.until(TIMEOUT, "mail without an account", () -> mailFrom(node, 1) == 250);
-      try (SmtpClientSession earlier = node.connect(1)) {
+      Await.until(TIMEOUT, "mail without an account", () -> mailFrom(node, "proxied") == 250);
+      try (SmtpClientSession earlier = node.smtp("proxied").connect()) {
         node.apply(hooks);
-        Await.until(TIMEOUT, "the hook", () -> mailFrom(node, 1) == 530);
+        Await.until(TIMEOUT, "the hook", () -> mailFrom(node, "proxied") == 530);
         assertThat(earlier.command("MAIL FROM:<ann@example.com>").code()).isEqualTo(530);
       }
     }
   }
 
-  private static void assertLoginsAreUnavailable(HookedNode node) throws Exception {
-    try (SmtpClientSession session = node.connect(1)) {
+  private static void assertLoginsAreUnavailable(TestNode node) throws Exception {
+    try (SmtpClientSession session = node.smtp("proxied").connect()) {
       assertThat(session.command(LOGIN).code()).isEqualTo(454);
     }
-    HttpRequest.Builder counters =
-        HttpRequest.newBuilder(URI.create(node.http() + "/counter/domain/example.net"));
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      assertThat(client.send(counters.build(), BodyHandlers.ofString()).body())
-          .as("a client without an account")
-          .contains("include messages of accounts");
-      counters.header("Authorization", "Bearer ann.secret");
-      assertThat(client.send(counters.build(), BodyHandlers.discarding()).statusCode())
-          .isEqualTo(503);
-    }
+    String counters = "/counter/domain/example.net";
+    assertThat(node.http().get(counters).body())
+        .as("a client without an account")
+        .contains("include messages of accounts");
+    assertThat(node.http().withKey("ann.secret").get(counters).statusCode()).isEqualTo(503);
   }
 
   @Test
   void i12_a_plugin_that_has_not_started_counts_as_an_unavailable_hook_for_logins()
       throws Exception {
-    try (HookedNode node =
-        new HookedNode(directory, "hooks: { plugins: { missing: {} } }\n", BEHIND_PROXY)) {
+    try (TestNode node = startWithProxyListener("hooks: { plugins: { missing: {} } }\n")) {
       assertLoginsAreUnavailable(node);
-      assertThat(mailFrom(node, 1)).as("the plugin may have other events only").isEqualTo(451);
+      assertThat(mailFrom(node, "proxied"))
+          .as("the plugin may have other events only")
+          .isEqualTo(451);
 
       node.apply("hooks: { plugins: { missing: { onError: continue } } }\n");
-      Await.until(TIMEOUT, "mail without the plugin", () -> mailFrom(node, 1) == 250);
+      Await.until(TIMEOUT, "mail without the plugin", () -> mailFrom(node, "proxied") == 250);
       assertLoginsAreUnavailable(node);
     }
   }
 
   @Test
   void i12_a_hook_in_the_format_of_zonemta_returns_limits_in_headers() throws Exception {
-    try (SigningNode node =
+    try (TestNode node =
         node(
             "hooks: { http: { app: { url: '%s/zonemta', events: [auth], format: zonemta } } }\n")) {
       assertLimitsOfTheHook(node);
-      assertThat(node.http("", "/counter/domain/example.net", "").body())
+      assertThat(node.http().get("/counter/domain/example.net").body())
           .as("a client without an account")
           .contains("include messages of accounts");
     }

@@ -1,6 +1,6 @@
 package io.mailraft.node.access;
 
-import static io.mailraft.node.rig.RelayNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.ListSessionsRequest;
 import io.mailraft.api.admin.SessionInfo;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -65,7 +65,7 @@ class HostileSignOnTest {
   private KeyPair key;
   private HttpServer provider;
   private String issuer;
-  private RelayNode node;
+  private TestNode node;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
@@ -76,16 +76,16 @@ class HostileSignOnTest {
     provider.start();
     issuer = "http://127.0.0.1:" + provider.getAddress().getPort();
     node =
-        new RelayNode(
-            directory,
-            "auth: { required: false }",
-            """
+        TestNode.in(directory)
+            .http("auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]")
+            .start(
+                """
     zones: { default: {} }
     console:
       oidc: { issuer: "%s", clientId: mailraft, secret: console, url: "http://localhost", roles: { read: [support] } }
     """
-                .formatted(issuer));
-    node.secret("console", "secret of the test");
+                    .formatted(issuer));
+    node.setSecret("console", "secret of the test");
   }
 
   @BeforeEach
@@ -154,7 +154,7 @@ class HostileSignOnTest {
             .localAddress(InetAddress.ofLiteral(address))
             .build()) {
       return client.send(
-          HttpRequest.newBuilder(URI.create(node.url() + "/console/oidc/" + path))
+          HttpRequest.newBuilder(URI.create(node.http().url() + "/console/oidc/" + path))
               .header("Cookie", cookie)
               .timeout(TIMEOUT)
               .build(),

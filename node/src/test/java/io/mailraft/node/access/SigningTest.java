@@ -1,19 +1,19 @@
 package io.mailraft.node.access;
 
-import static io.mailraft.node.rig.SigningNode.Port.HTTP;
-import static io.mailraft.node.rig.SigningNode.Port.METRICS;
-import static io.mailraft.node.rig.SigningNode.Port.OPEN;
-import static io.mailraft.node.rig.SigningNode.Port.REPORTS;
-import static io.mailraft.node.rig.SigningNode.Port.STRICT;
-import static io.mailraft.node.rig.SigningNode.account;
-import static io.mailraft.node.rig.SigningNode.id;
+import static io.mailraft.node.rig.SmtpSender.id;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.admin.Role;
-import io.mailraft.node.rig.SigningNode;
+import io.mailraft.node.rig.DkimSignatures;
+import io.mailraft.node.rig.HttpCaller;
+import io.mailraft.node.rig.SmtpSender;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.security.account.AccessFixtures;
+import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
@@ -39,15 +39,22 @@ class SigningTest {
   private static final String PROVIDER = "relay.provider.example";
   private static final String STRANGER = "mallory@outside.example";
 
-  private SigningNode node;
+  private TestNode node;
+  private DkimSignatures dkim;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     node =
-        new SigningNode(
-            directory,
-            "access: { usersFile: '%s' }\n".formatted(usersFile(directory))
-                + """
+        builder(directory)
+            .start(
+                "access: { usersFile: '%s' }\n".formatted(usersFile(directory))
+                    + """
+            reportListener: { $LISTEN }
+            metrics: { $LISTEN }
+            zones:
+              default: { $SINK }
+              returned: { $SINK, recipientDomains: [returned.example] }
+              plain: { $SINK }
             dkim: { provider: relay.provider.example }
             mailerDaemon: { address: mailer-daemon@example.com }
             reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [returned] }
@@ -73,19 +80,21 @@ class SigningTest {
                       if (message.header('X-Key')) message.signWith(message.header('X-Key'), 's1');
                     }
             """);
-    node.secret("srs", "tops3cr3t");
-    node.keys("example.com", "shop.example", "free.example", "list.example", PROVIDER);
-    node.set(account("auditor").clearRoles().addRoles(Role.OPERATE));
-    node.set(account("corp", "example.com", "provider.example", "xn--bcher-kva.example"));
-    node.set(account("shop", "shop.example", "*.shop.example"));
-    node.set(account("list", "list.example"));
-    node.set(account("plain"));
-    node.set(account("gateway").setAnyDomain(true));
+    node.setSecret("srs", "tops3cr3t");
+    dkim =
+        new DkimSignatures(
+            node, "example.com", "shop.example", "free.example", "list.example", PROVIDER);
+    node.setAccount(account("auditor").clearRoles().addRoles(Role.OPERATE));
+    node.setAccount(account("corp", "example.com", "provider.example", "xn--bcher-kva.example"));
+    node.setAccount(account("shop", "shop.example", "*.shop.example"));
+    node.setAccount(account("list", "list.example"));
+    node.setAccount(account("plain"));
+    node.setAccount(account("gateway").setAnyDomain(true));
     Await.until(
-        SigningNode.TIMEOUT,
+        TIMEOUT,
         "the key of SRS",
         () -> {
-          try (SmtpClientSession session = node.connect(REPORTS, "")) {
+          try (SmtpClientSession session = node.reports().connect()) {
             session.command("MAIL FROM:<>");
             return session.command("RCPT TO:<SRS0=aaaa=AA=a.example=a@srs.example.com>").code()
                 == 550;
@@ -95,10 +104,25 @@ class SigningTest {
         });
   }
 
+  /**
+   * The first listener trusts clients without an account. The second denies them reserved domains.
+   */
+  private static TestNode.Builder builder(Path directory) {
+    return TestNode.in(directory)
+        .smtp(
+            "name: open, allow: [127.0.0.1], xclient: [127.0.0.1], auth: { required: false, allowPlaintext: true }")
+        .smtp("name: strict, auth: { anyDomain: false }")
+        .script(
+            point ->
+                point.argument().startsWith("unknown@")
+                    ? SinkAction.reply("550 5.1.1 No such user")
+                    : SinkAction.PROCEED);
+  }
+
   private static Path usersFile(Path directory) throws IOException {
     Path file = directory.resolve("users");
-    AccessFixtures.add(file, "filed", SigningNode.PASSWORD);
-    AccessFixtures.add(file, "trusted", SigningNode.PASSWORD, "anyDomain");
+    AccessFixtures.add(file, "filed", TestNode.PASSWORD);
+    AccessFixtures.add(file, "trusted", TestNode.PASSWORD, "anyDomain");
     return file;
   }
 
@@ -108,11 +132,11 @@ class SigningTest {
   }
 
   private Reply send(String login, String sender, String header) throws Exception {
-    return node.send(OPEN, login, sender, TO, header);
+    return node.smtp().as(login).send(sender, TO, header);
   }
 
   private String srsAddress() throws Exception {
-    String address = node.arrived(id(send("", STRANGER, "From: " + STRANGER))).mailFrom();
+    String address = node.inbox().awaitWith(id(send("", STRANGER, "From: " + STRANGER))).mailFrom();
     assertThat(address).startsWith("SRS0=");
     return address;
   }
@@ -120,24 +144,25 @@ class SigningTest {
   @Test
   void i12_mail_of_the_listener_for_reports_is_never_signed() throws Exception {
     Reply sent =
-        node.send(OPEN, "shop", "a@shop.example", "a@returned.example", "From: a@shop.example");
-    assertThat(node.signers(sent)).containsExactly("shop.example", PROVIDER);
-    String returnPath = node.arrived(id(sent)).mailFrom();
+        node.smtp().as("shop").send("a@shop.example", "a@returned.example", "From: a@shop.example");
+    assertThat(dkim.signers(sent)).containsExactly("shop.example", PROVIDER);
+    String returnPath = node.inbox().awaitWith(id(sent)).mailFrom();
     for (String recipient : List.of("postmaster@bounces.example.com", returnPath, srsAddress())) {
-      Reply forwarded = node.send(REPORTS, "", "boss@example.com", recipient, BOSS);
-      assertThat(node.signers(forwarded)).as(recipient).isEmpty();
-      node.awaitTimeline(forwarded, "unsigned: mail of the listener for reports is never signed");
+      Reply forwarded = node.reports().send("boss@example.com", recipient, BOSS);
+      assertThat(dkim.signers(forwarded)).as(recipient).isEmpty();
+      node.awaitTimeline(
+          id(forwarded), "unsigned: mail of the listener for reports is never signed");
     }
   }
 
   @Test
   void i12_mail_to_an_srs_address_is_not_signed_if_a_trusted_host_relays_it() throws Exception {
-    Reply returned = node.send(OPEN, "", "", srsAddress(), BOSS);
-    assertThat(node.arrived(id(returned)).recipients()).containsExactly(STRANGER);
-    assertThat(node.signers(returned)).isEmpty();
+    Reply returned = node.smtp().send("", srsAddress(), BOSS);
+    assertThat(node.inbox().awaitWith(id(returned)).recipients()).containsExactly(STRANGER);
+    assertThat(dkim.signers(returned)).isEmpty();
 
-    Reply reply = node.send(OPEN, "", "", "SRS0=abcd=AA=a.example=a@other.example", BOSS);
-    assertThat(node.signers(reply)).containsExactly("example.com", PROVIDER);
+    Reply reply = node.smtp().send("", "SRS0=abcd=AA=a.example=a@other.example", BOSS);
+    assertThat(dkim.signers(reply)).containsExactly("example.com", PROVIDER);
   }
 
   @Test
@@ -145,11 +170,11 @@ class SigningTest {
     String tooLong = "m".repeat(60) + "@outside.example";
     String rewrittenBefore = "SRS0=abcd=AA=outside.example=mallory@srs.example.com";
     for (String sender : List.of(STRANGER, tooLong, rewrittenBefore)) {
-      assertThat(node.signers(send("", sender, BOSS))).as(sender).containsExactly(PROVIDER);
+      assertThat(dkim.signers(send("", sender, BOSS))).as(sender).containsExactly(PROVIDER);
     }
-    assertThat(node.signers(send("gateway", STRANGER, BOSS + "\r\nX-Key: example.com")))
+    assertThat(dkim.signers(send("gateway", STRANGER, BOSS + "\r\nX-Key: example.com")))
         .containsExactly(PROVIDER);
-    assertThat(node.signers(node.send(OPEN, "", STRANGER, "a@returned.example", BOSS)))
+    assertThat(dkim.signers(node.smtp().send(STRANGER, "a@returned.example", BOSS)))
         .containsExactly(PROVIDER);
   }
 
@@ -158,8 +183,9 @@ class SigningTest {
       throws Exception {
     for (String from : List.of("ceo@provider.example", STRANGER + ", ceo@provider.example")) {
       Reply reply = send("", STRANGER, "From: " + from);
-      assertThat(node.signers(reply)).as(from).isEmpty();
-      node.awaitTimeline(reply, "unsigned: forwarded mail (SRS) is not signed for its From domain");
+      assertThat(dkim.signers(reply)).as(from).isEmpty();
+      node.awaitTimeline(
+          id(reply), "unsigned: forwarded mail (SRS) is not signed for its From domain");
     }
   }
 
@@ -167,16 +193,17 @@ class SigningTest {
   void i12_forwarded_mail_is_not_signed_after_a_move_to_a_zone_without_srs() throws Exception {
     String pause = "{'target': {'zone': 'returned'}, 'reason': 'test'}";
     String suspensions = "/v1/admin/suspensions";
-    assertThat(node.http("auditor", suspensions, pause).statusCode()).isEqualTo(200);
+    assertThat(node.http().as("auditor").post(suspensions, pause).statusCode()).isEqualTo(200);
     try {
-      Reply forwarded = node.send(OPEN, "", STRANGER, "moved@returned.example", BOSS);
+      Reply forwarded = node.smtp().send(STRANGER, "moved@returned.example", BOSS);
       String move =
           "{'operation': 'move', 'zone': 'plain', 'selection': {'zones': ['returned']}, 'reason': 'test', 'run': true}";
-      assertThat(node.http("auditor", "/v1/admin/operations", move).body()).contains("\"id\"");
-      assertThat(node.arrived(id(forwarded)).mailFrom()).isEqualTo(STRANGER);
-      assertThat(node.signers(forwarded)).containsExactly(PROVIDER);
+      assertThat(node.http().as("auditor").post("/v1/admin/operations", move).body())
+          .contains("\"id\"");
+      assertThat(node.inbox().awaitWith(id(forwarded)).mailFrom()).isEqualTo(STRANGER);
+      assertThat(dkim.signers(forwarded)).containsExactly(PROVIDER);
     } finally {
-      node.http("auditor", suspensions + "/resume", pause);
+      node.http().as("auditor").post(suspensions + "/resume", pause);
     }
   }
 
@@ -184,13 +211,12 @@ class SigningTest {
   void i12_rules_and_blind_copies_give_no_signature_of_another_domain() throws Exception {
     for (String from : List.of("boss@alias.shop.example", "a@rule.shop.example")) {
       Reply reply = send("shop", "a@shop.example", "From: " + from);
-      assertThat(new String(node.arrived(id(reply)).content(), UTF_8))
+      assertThat(new String(node.inbox().awaitWith(id(reply)).content(), UTF_8))
           .contains("From: boss@example.com");
-      assertThat(node.signers(reply)).as(from).containsExactly(PROVIDER);
+      assertThat(dkim.signers(reply)).as(from).containsExactly(PROVIDER);
     }
-    Reply copied =
-        node.send(OPEN, "", STRANGER, "unknown@example.net", "From: a@copied.shop.example");
-    assertThat(node.signers(node.arrivedAt("archive@example.net")))
+    Reply copied = node.smtp().send(STRANGER, "unknown@example.net", "From: a@copied.shop.example");
+    assertThat(dkim.signers(node.inbox().awaitTo("archive@example.net")))
         .as("%s", copied)
         .containsExactly(PROVIDER);
   }
@@ -199,12 +225,14 @@ class SigningTest {
   void suppressions_for_the_mail_of_others_are_in_the_audit_log() {
     String path = "/v1/suppressions";
     assertThat(
-            node.http("auditor", path, "{'address': 'all@audit.example', 'account': '*'}")
+            node.http()
+                .as("auditor")
+                .post(path, "{'address': 'all@audit.example', 'account': '*'}")
                 .statusCode())
         .isEqualTo(200);
-    assertThat(node.http("shop", path, "{'address': 'own@audit.example'}").statusCode())
+    assertThat(node.http().as("shop").post(path, "{'address': 'own@audit.example'}").statusCode())
         .isEqualTo(200);
-    assertThat(node.http("auditor", "/v1/admin/audit", "").body())
+    assertThat(node.http().as("auditor").get("/v1/admin/audit").body())
         .contains("add suppressions", "all@audit.example")
         .doesNotContain("own@audit.example");
   }
@@ -212,8 +240,8 @@ class SigningTest {
   @Test
   void i12_mail_with_an_srs_sender_is_signed_if_its_account_names_the_domain() throws Exception {
     Reply reply = send("list", "news@list.example", "From: news@list.example");
-    assertThat(node.arrived(id(reply)).mailFrom()).startsWith("SRS0=");
-    assertThat(node.signers(reply)).containsExactly("list.example", PROVIDER);
+    assertThat(node.inbox().awaitWith(id(reply)).mailFrom()).startsWith("SRS0=");
+    assertThat(dkim.signers(reply)).containsExactly("list.example", PROVIDER);
   }
 
   @Test
@@ -223,18 +251,24 @@ class SigningTest {
       assertThat(reply.text()).as(second).contains("5.7.1", "more than one From field");
     }
     HttpResponse<String> raw =
-        node.http("", "/send-raw", "From: a@free.example\n" + BOSS + "\nTo: " + TO + "\n\nx\n");
+        node.http()
+            .send(
+                "POST",
+                "/send-raw",
+                "From: a@free.example\n" + BOSS + "\nTo: " + TO + "\n\nx\n",
+                "Content-Type",
+                "message/rfc822");
     assertThat(raw.statusCode()).isEqualTo(400);
     assertThat(raw.body()).contains("more than one From field");
   }
 
   @Test
   void i12_a_domain_is_reserved_for_the_accounts_that_have_it() throws Exception {
-    assertThat(node.signers(send("corp", "boss@example.com", BOSS)))
+    assertThat(dkim.signers(send("corp", "boss@example.com", BOSS)))
         .containsExactly("example.com", PROVIDER);
-    assertThat(node.signers(send("gateway", "boss@example.com", BOSS)))
+    assertThat(dkim.signers(send("gateway", "boss@example.com", BOSS)))
         .containsExactly("example.com", PROVIDER);
-    assertThat(node.signers(send("plain", "a@free.example", "From: a@free.example")))
+    assertThat(dkim.signers(send("plain", "a@free.example", "From: a@free.example")))
         .containsExactly("free.example", PROVIDER);
     assertThat(send("plain", "boss@example.com", "Subject: no From").text())
         .contains("5.7.1 The domain example.com is reserved for other accounts (MAIL FROM)");
@@ -269,12 +303,12 @@ class SigningTest {
             "=?utf-8?q?(?= <ceo@provider.example>, =?utf-8?q?)?= <a@shop.example>",
             "[(] <ceo@provider.example>, [)] <a@shop.example>",
             "\\( <ceo@provider.example> ) <a@shop.example>")) {
-      assertThat(node.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
+      assertThat(dkim.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
       assertThat(send("shop", "a@shop.example", "From: " + from).code()).as(from).isEqualTo(550);
     }
     for (String name : List.of("=?utf-8?q?Ann_(Sales)?=", "\"=?utf-8?q?Ann?= \\\"A\\\"\"")) {
       assertThat(
-              node.signers(send("shop", "a@shop.example", "From: " + name + " <a@shop.example>")))
+              dkim.signers(send("shop", "a@shop.example", "From: " + name + " <a@shop.example>")))
           .containsExactly("shop.example", PROVIDER);
     }
   }
@@ -299,7 +333,7 @@ class SigningTest {
             "\"ceo@provider.example\", a@shop.example",
             "a@shop.example \"ceo@provider.example\"")) {
       assertThat(send("shop", "a@shop.example", "From: " + from).code()).as(from).isEqualTo(550);
-      assertThat(node.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
+      assertThat(dkim.signers(send("", STRANGER, "From: " + from))).as(from).isEmpty();
     }
     for (String from :
         List.of(
@@ -308,7 +342,7 @@ class SigningTest {
             "a@shop.example (=?utf-8?b?QW5uYQ==?=)",
             "=?koi8-r?b?4c7OwQ==?= (Sales) <a?b@shop.example>",
             "=?iso-8859-1?Q?M=FCller,_Ann?= <a@shop.example>")) {
-      assertThat(node.signers(send("shop", "a@shop.example", "From: " + from)))
+      assertThat(dkim.signers(send("shop", "a@shop.example", "From: " + from)))
           .as(from)
           .containsExactly("shop.example", PROVIDER);
     }
@@ -325,7 +359,7 @@ class SigningTest {
             "=?ANSI_X3.4-1968?Q?J=3Frgen?= <a@shop.example>")) {
       Reply reply = send("shop", "a@shop.example", "From: " + from);
       assertThat(reply.code()).as(from).isEqualTo(250);
-      assertThat(node.signers(reply)).as(from).containsExactly("shop.example", PROVIDER);
+      assertThat(dkim.signers(reply)).as(from).containsExactly("shop.example", PROVIDER);
     }
   }
 
@@ -339,48 +373,51 @@ class SigningTest {
 
   @Test
   void i12_a_domain_that_some_receivers_read_as_a_reserved_one_is_not_signed() throws Exception {
-    node.set(account("express", "express.example", "\u03b1\u03b9\u03c3.example"));
+    node.setAccount(account("express", "express.example", "\u03b1\u03b9\u03c3.example"));
     for (String name :
         List.of("expre\u00df", "news.expre\u1e9e", "\u03b1\u03b9\u03c2", "\u1fb3\u03c3")) {
       String header = "From: boss@" + name + ".example";
-      assertThat(node.signers(send("plain", "a@free.example", header))).as(header).isEmpty();
+      assertThat(dkim.signers(send("plain", "a@free.example", header))).as(header).isEmpty();
     }
     assertThat(
-            node.signers(send("plain", "a@free.example", "From: Gro\u00df <a@ma\u00df.example>")))
+            dkim.signers(send("plain", "a@free.example", "From: Gro\u00df <a@ma\u00df.example>")))
         .containsExactly(PROVIDER);
   }
 
   @Test
   void i12_accounts_of_the_users_file_need_the_right_for_reserved_domains() throws Exception {
     assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
-    assertThat(node.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");
+    assertThat(dkim.signers(send("trusted", "boss@example.com", BOSS))).contains("example.com");
   }
 
   @Test
   void a_new_account_does_not_hide_one_of_the_users_file() throws Exception {
-    assertThatThrownBy(() -> node.set(account("filed")))
+    assertThatThrownBy(() -> node.setAccount(account("filed")))
         .hasMessageContaining("account filed is in the users file of this node");
     assertThat(send("filed", "boss@example.com", BOSS).text()).contains("is reserved");
   }
 
   @Test
   void i12_a_new_reservation_names_the_accounts_that_lose_access() throws Exception {
-    node.set(account("branch", "branch.new.example"));
-    assertThat(node.set(account("first", "new.example")).getLosingAccessList())
+    node.setAccount(account("branch", "branch.new.example"));
+    assertThat(node.setAccount(account("first", "new.example")).getLosingAccessList())
         .contains("branch", "filed", "plain")
         .doesNotContain("auditor", "corp", "first", "gateway", "trusted");
-    assertThat(node.set(account("second", "new.example", "a.shop.example")).getLosingAccessList())
+    assertThat(
+            node.setAccount(account("second", "new.example", "a.shop.example"))
+                .getLosingAccessList())
         .isEmpty();
   }
 
   @Test
   void i12_the_listener_for_metrics_has_nothing_but_metrics_and_health_checks() {
-    assertThat(node.get(METRICS, "/metrics").body()).contains("mailraft_");
-    assertThat(node.get(METRICS, "/healthz").statusCode()).isEqualTo(200);
-    assertThat(node.get(METRICS, "/readyz").statusCode()).isEqualTo(200);
+    HttpCaller metrics = node.http().onPort(node.config().metrics().orElseThrow().listen().port());
+    assertThat(metrics.get("/metrics").body()).contains("mailraft_");
+    assertThat(metrics.get("/healthz").statusCode()).isEqualTo(200);
+    assertThat(metrics.get("/readyz").statusCode()).isEqualTo(200);
     for (String path : List.of("/", "/zones", "/v1/messages", "/v1/openapi.json")) {
-      assertThat(node.get(HTTP, path).statusCode()).as(path).isIn(200, 302, 307);
-      assertThat(node.get(METRICS, path).statusCode()).as(path).isEqualTo(404);
+      assertThat(node.http().get(path).statusCode()).as(path).isIn(200, 302, 307);
+      assertThat(metrics.get(path).statusCode()).as(path).isEqualTo(404);
     }
   }
 
@@ -389,6 +426,13 @@ class SigningTest {
     String padding = "a@free.example,\r\n ".repeat(5_000);
     assertThat(send("plain", "a@free.example", "From: " + padding + "boss@example.com").code())
         .isGreaterThanOrEqualTo(550);
+  }
+
+  private HttpResponse<String> submit(String account, String path, String body) {
+    HttpCaller http = node.http().as(account);
+    return path.equals("/send-raw")
+        ? http.send("POST", path, body, "Content-Type", "message/rfc822")
+        : http.post(path, body);
   }
 
   @Test
@@ -409,104 +453,111 @@ class SigningTest {
             "[" + json + "]")
         .forEach(
             (path, body) -> {
-              HttpResponse<String> refusal = node.http("plain", path, body);
+              HttpResponse<String> refusal = submit("plain", path, body);
               assertThat(refusal.body()).as(path).contains("is reserved");
               assertThat(refusal.statusCode()).as(path).isLessThan(500);
-              assertThat(node.http("corp", path, body).statusCode()).as(path).isIn(200, 202);
+              assertThat(submit("corp", path, body).statusCode()).as(path).isIn(200, 202);
             });
   }
 
   @Test
   void i12_the_key_of_a_reserved_domain_does_not_sign_subdomains_for_other_accounts()
       throws Exception {
-    assertThat(node.signers(send("plain", "a@free.example", "From: a@news.example.com")))
+    assertThat(dkim.signers(send("plain", "a@free.example", "From: a@news.example.com")))
         .containsExactly(PROVIDER);
     assertThat(
-            node.signers(
+            dkim.signers(
                 send("plain", "a@free.example", "From: a@news.example.com\r\nX-Key: example.com")))
         .containsExactly(PROVIDER);
     Reply aligned = send("plain", "a@free.example", "From: a@news.provider.example");
-    assertThat(node.signers(aligned)).isEmpty();
-    node.awaitTimeline(aligned, "and provider.example is reserved for other accounts");
-    assertThat(node.signers(send("shop", "a@shop.example", "From: a@news.shop.example")))
+    assertThat(dkim.signers(aligned)).isEmpty();
+    node.awaitTimeline(id(aligned), "and provider.example is reserved for other accounts");
+    assertThat(dkim.signers(send("shop", "a@shop.example", "From: a@news.shop.example")))
         .containsExactly("shop.example", PROVIDER);
   }
 
   @Test
   void i12_a_from_field_that_a_hook_has_set_needs_the_same_right() throws Exception {
     String header = "From: a@shop.example\r\nX-From: ";
-    assertThat(node.signers(send("shop", "a@shop.example", header + "boss@example.com")))
+    assertThat(dkim.signers(send("shop", "a@shop.example", header + "boss@example.com")))
         .containsExactly(PROVIDER);
     Reply aligned = send("shop", "a@shop.example", header + "ceo@provider.example");
-    assertThat(node.signers(aligned)).isEmpty();
-    node.awaitTimeline(aligned, "cannot use the sender domain that a rule or hook has set");
+    assertThat(dkim.signers(aligned)).isEmpty();
+    node.awaitTimeline(id(aligned), "cannot use the sender domain that a rule or hook has set");
     assertThat(
-            node.signers(
+            dkim.signers(
                 send("shop", "a@shop.example", header + "boss@example.com\r\nX-Key: example.com")))
         .as("a hook that selects the key")
         .containsExactly("example.com", PROVIDER);
-    assertThat(node.signers(send("", "a@shop.example", header + "boss@example.com")))
+    assertThat(dkim.signers(send("", "a@shop.example", header + "boss@example.com")))
         .containsExactly("example.com", PROVIDER);
   }
 
   @Test
   void i12_clients_without_an_account_are_trusted_unless_the_listener_says_otherwise()
       throws Exception {
-    assertThat(node.signers(send("", "boss@example.com", BOSS)))
+    assertThat(dkim.signers(send("", "boss@example.com", BOSS)))
         .containsExactly("example.com", PROVIDER);
-    assertThat(node.send(STRICT, "", "a@free.example", TO, BOSS).text()).contains("is reserved");
-    assertThat(node.signers(node.send(STRICT, "", "a@free.example", TO, "From: a@free.example")))
+    assertThat(node.smtp("strict").send("a@free.example", TO, BOSS).text()).contains("is reserved");
+    assertThat(dkim.signers(node.smtp("strict").send("a@free.example", TO, "From: a@free.example")))
         .containsExactly("free.example", PROVIDER);
   }
 
   @Test
   void i12_a_login_by_a_proxy_cannot_use_reserved_domains() throws Exception {
     for (Map.Entry<String, Integer> login : Map.of("nobody", 550, "corp", 250).entrySet()) {
-      try (SmtpClientSession session = node.connect(OPEN, "")) {
+      try (SmtpClientSession session = node.smtp().connect()) {
         assertThat(session.command("XCLIENT LOGIN=" + login.getKey()).code()).isEqualTo(220);
         session.command("EHLO client.example");
-        assertThat(SigningNode.send(session, "<>", TO, BOSS).code()).isEqualTo(login.getValue());
+        assertThat(SmtpSender.send(session, "<>", TO, BOSS).code()).isEqualTo(login.getValue());
       }
     }
   }
 
   @Test
   void i12_test_messages_need_the_right_to_send_and_the_domain() throws Exception {
-    node.set(account("tester").addRoles(Role.OPERATE));
+    node.setAccount(account("tester").addRoles(Role.OPERATE));
     String path = "/v1/admin/test-messages";
     String body = "{'from': 'boss@%s', 'to': '" + TO + "'}";
-    HttpResponse<String> withoutRight = node.http("auditor", path, body.formatted("free.example"));
+    HttpResponse<String> withoutRight =
+        node.http().as("auditor").post(path, body.formatted("free.example"));
     assertThat(withoutRight.statusCode()).isEqualTo(403);
     assertThat(withoutRight.body()).contains("does not have the right to send");
-    assertThat(node.http("tester", path, body.formatted("example.com")).body())
+    assertThat(node.http().as("tester").post(path, body.formatted("example.com")).body())
         .contains("is reserved");
-    assertThat(node.http("tester", path, body.formatted("free.example")).statusCode())
+    assertThat(node.http().as("tester").post(path, body.formatted("free.example")).statusCode())
         .isEqualTo(200);
   }
 
   /** Returns the signers of the notification about a message that bounces. */
   private static List<String> notificationSigners(
-      SigningNode node, String login, String sender, String parameters) throws Exception {
-    try (SmtpClientSession session = node.connect(OPEN, login)) {
+      TestNode node, DkimSignatures dkim, String login, String sender, String parameters)
+      throws Exception {
+    try (SmtpClientSession session = node.smtp().as(login).connect()) {
       String path = "<" + sender + ">" + parameters;
-      id(SigningNode.send(session, path, "unknown@example.net", "From: " + sender));
+      id(SmtpSender.send(session, path, "unknown@example.net", "From: " + sender));
     }
-    return node.signers(node.arrived("To: <" + sender + ">"));
+    return dkim.signers(node.inbox().awaitWith("To: <" + sender + ">"));
   }
 
   @Test
   void i12_a_parent_of_a_reserved_domain_gets_no_signed_body_in_a_notification(
       @TempDir Path directory) throws Exception {
-    try (SigningNode british =
-        new SigningNode(directory, "mailerDaemon: { address: daemon@mx.corp.co.example }\n")) {
-      british.keys("corp.co.example");
-      british.set(account("corp", "corp.co.example"));
-      british.set(account("plain"));
-      assertThat(notificationSigners(british, "plain", "a@co.example", " RET=FULL")).isEmpty();
-      assertThat(notificationSigners(british, "plain", "a@b.mx.corp.co.example", " RET=FULL"))
+    try (TestNode british =
+        builder(directory).start("mailerDaemon: { address: daemon@mx.corp.co.example }\n")) {
+      DkimSignatures britishDkim = new DkimSignatures(british, "corp.co.example");
+      british.setAccount(account("corp", "corp.co.example"));
+      british.setAccount(account("plain"));
+      assertThat(notificationSigners(british, britishDkim, "plain", "a@co.example", " RET=FULL"))
+          .isEmpty();
+      assertThat(
+              notificationSigners(
+                  british, britishDkim, "plain", "a@b.mx.corp.co.example", " RET=FULL"))
           .isEmpty();
       for (String login : List.of("corp", "")) {
-        assertThat(notificationSigners(british, login, login + "a@corp.co.example", " RET=FULL"))
+        assertThat(
+                notificationSigners(
+                    british, britishDkim, login, login + "a@corp.co.example", " RET=FULL"))
             .containsExactly("corp.co.example");
       }
     }
@@ -514,11 +565,11 @@ class SigningTest {
 
   @Test
   void i12_notifications_give_no_signature_to_the_text_of_strangers() throws Exception {
-    assertThat(notificationSigners(node, "", "dsn@outside.example", "")).isEmpty();
-    assertThat(notificationSigners(node, "shop", "full@shop.example", " RET=FULL")).isEmpty();
-    assertThat(notificationSigners(node, "shop", "header@shop.example", ""))
+    assertThat(notificationSigners(node, dkim, "", "dsn@outside.example", "")).isEmpty();
+    assertThat(notificationSigners(node, dkim, "shop", "full@shop.example", " RET=FULL")).isEmpty();
+    assertThat(notificationSigners(node, dkim, "shop", "header@shop.example", ""))
         .containsExactly("example.com", PROVIDER);
-    assertThat(notificationSigners(node, "corp", "full@example.com", " RET=FULL"))
+    assertThat(notificationSigners(node, dkim, "corp", "full@example.com", " RET=FULL"))
         .containsExactly("example.com", PROVIDER);
   }
 }

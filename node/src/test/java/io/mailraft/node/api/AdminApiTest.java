@@ -13,26 +13,17 @@ import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.StreamObserver;
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
 import io.mailraft.ingress.http.v1.OpenApi;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.testkit.FreePorts;
-import java.net.URI;
+import io.mailraft.node.rig.HttpCaller;
+import io.mailraft.node.rig.TestNode;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -50,80 +41,37 @@ class AdminApiTest {
   /** Hash of "secret" with the lowest cost. */
   private static final String HASH = "$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW";
 
-  private final HttpClient client =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private Node node;
-  private String http;
-  private String admin;
+  private TestNode node;
   private String token;
   private OpenApi openApi;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    List<Integer> ports = FreePorts.free(4);
-    http = "http://127.0.0.1:" + ports.get(2);
-    admin = "http://127.0.0.1:" + ports.get(3) + "/";
     Path users = directory.resolve("users");
     Files.writeString(
         users,
         "sender:%1$s\nreader:%1$s:read\nreader2:%1$s:read\noperator:%1$s:read,operate\n"
             .formatted(HASH));
-    Path file = directory.resolve("mailraft.yaml");
-    Files.writeString(
-        file,
-        """
-        node: { dataDir: "%s" }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d" }
-        http: { listen: "127.0.0.1:%d", anonymous: [send, read, operate] }
-        admin: { listen: "127.0.0.1:%d" }
-        access: { usersFile: "%s" }
-        dns: { servers: ["127.0.0.1:9"] }
-        """
-            .formatted(
-                directory.resolve("data"),
-                ports.get(0),
-                ports.get(1),
-                ports.get(2),
-                ports.get(3),
-                users));
-    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
     node =
-        new Node(
-            loaded,
-            Optional.empty(),
-            directory,
-            InstantSource.system(),
-            LoggingSetup.apply(loaded.config().log()),
-            _ -> {});
-    node.start();
+        TestNode.in(directory)
+            .http("anonymous: [send, read, operate]")
+            .start("access: { usersFile: '%s' }\n".formatted(users));
     token = Files.readString(directory.resolve("data/admin.token")).strip();
     openApi = OpenApi.parse(call("sender", "GET", "/v1/openapi.json", "").body());
   }
 
   @AfterAll
-  void stop() {
+  void stop() throws Exception {
     node.close();
-    client.close();
   }
 
   private HttpResponse<String> call(String account, String method, String path, String body)
       throws Exception {
-    HttpRequest request =
-        request(account, path)
-            .header("Content-Type", "application/json")
-            .method(method, HttpRequest.BodyPublishers.ofString(body))
-            .build();
-    return client.send(request, HttpResponse.BodyHandlers.ofString());
+    return http(account).send(method, path, body);
   }
 
-  private HttpRequest.Builder request(String account, String path) {
-    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(http + path));
-    if (!account.isEmpty()) {
-      byte[] credentials = (account + ":secret").getBytes(StandardCharsets.UTF_8);
-      request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
-    }
-    return request;
+  private HttpCaller http(String account) {
+    return account.isEmpty() ? node.http() : node.http().as(account, "secret");
   }
 
   private void assertProblem(HttpResponse<String> answer, int status, String code, String detail) {
@@ -271,7 +219,9 @@ class AdminApiTest {
   }
 
   private <T> T stub(Class<T> type) {
-    return GrpcClients.builder(admin).setHeader("authorization", "Bearer " + token).build(type);
+    return GrpcClients.builder("http://" + node.config().admin().listen() + "/")
+        .setHeader("authorization", "Bearer " + token)
+        .build(type);
   }
 
   @Test
@@ -342,8 +292,9 @@ class AdminApiTest {
 
   private String firstLiveEvent(String account, String call) throws Exception {
     String query = "call=" + URLEncoder.encode(call, StandardCharsets.UTF_8);
-    HttpRequest request = request(account, "/v1/admin/live?" + query).GET().build();
-    try (Stream<String> lines = client.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
+    HttpRequest request = http(account).request("/v1/admin/live?" + query).GET().build();
+    try (Stream<String> lines =
+        node.http().client().send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
       return lines.filter(line -> line.startsWith("data:")).findFirst().orElseThrow();
     }
   }

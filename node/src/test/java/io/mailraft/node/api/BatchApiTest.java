@@ -1,5 +1,6 @@
 package io.mailraft.node.api;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -8,9 +9,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.node.rig.SendApiCase;
+import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ class BatchApiTest extends SendApiCase {
         .startsWith("{\"accepted\":2,\"refused\":1,\"results\":[{\"status\":202,\"id\":")
         .containsPattern("one@example.net.*messages\\[1\\]\\.to.*two@example.net")
         .contains("\"path\":\"messages[1].to\"");
-    await("two", () -> arrived("Subject: batch").size() == 2);
+    Await.until(TIMEOUT, "two", () -> arrived("Subject: batch").size() == 2);
     assertThat(arrived("Subject: batch {{not}} 0")).hasSize(1);
   }
 
@@ -87,7 +88,10 @@ class BatchApiTest extends SendApiCase {
     assertThat(answer.body())
         .startsWith("{\"accepted\":4,\"refused\":1,")
         .contains("\"path\":\"messages[3].text\"");
-    await("all", () -> arrived("Subject: Merged for").size() + arrived("Subject: Own").size() == 4);
+    Await.until(
+        TIMEOUT,
+        "all",
+        () -> arrived("Subject: Merged for").size() + arrived("Subject: Own").size() == 4);
     assertThat(arrived("Subject: Merged for Ada & Co"))
         .singleElement()
         .asString()
@@ -175,13 +179,15 @@ class BatchApiTest extends SendApiCase {
     errors.addAppender(log);
     errors.setLevel(Level.DEBUG);
     try {
-      try (Socket socket =
-          new Socket(InetAddress.ofLiteral("127.0.0.1"), URI.create(base).getPort())) {
+      try (Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), node.http().port())) {
         socket.getOutputStream().write((head + body).getBytes(StandardCharsets.US_ASCII));
-        await("the first message", () -> !arrived("Subject: abandoned").isEmpty());
+        Await.until(TIMEOUT, "the first message", () -> !arrived("Subject: abandoned").isEmpty());
       }
       String ended = "client disconnected request=\"POST " + BATCH + "\"";
-      await("the end", () -> lines.contains(ended) || arrived("Subject: abandoned").size() == 1000);
+      Await.until(
+          TIMEOUT,
+          "the end",
+          () -> lines.contains(ended) || arrived("Subject: abandoned").size() == 1000);
       assertThat(lines).contains(ended);
     } finally {
       errors.setLevel(null);
@@ -194,7 +200,7 @@ class BatchApiTest extends SendApiCase {
     List<Socket> silent = new ArrayList<>();
     try {
       for (int i = 0; i < 60; i++) {
-        Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), URI.create(base).getPort());
+        Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), node.http().port());
         silent.add(socket);
         socket
             .getOutputStream()
@@ -280,7 +286,7 @@ class BatchApiTest extends SendApiCase {
     assertThat(answer.body())
         .startsWith("{\"accepted\":1,\"refused\":1,")
         .contains("\"path\":\"messages[1].html.encoding\"");
-    await("it", () -> arrived("<p>Dear Ada &amp; Bob</p>").size() == 1);
+    Await.until(TIMEOUT, "it", () -> arrived("<p>Dear Ada &amp; Bob</p>").size() == 1);
   }
 
   @Test
@@ -299,7 +305,7 @@ class BatchApiTest extends SendApiCase {
     assertThat(first.body()).startsWith("{\"accepted\":1,\"refused\":1");
     assertThat(id(second)).isEqualTo(id(first));
     assertThat(third.body()).isEqualTo(second.body());
-    await("both", () -> arrived("Subject: again").size() == 2);
+    Await.until(TIMEOUT, "both", () -> arrived("Subject: again").size() == 2);
     HttpResponse<String> other =
         post(BATCH, body.formatted("d@example.net"), "Idempotency-Key", "batch");
     assertThat(other.body()).contains("\"status\":422");
@@ -316,7 +322,7 @@ class BatchApiTest extends SendApiCase {
     HttpResponse<String> more = post(BATCH, begin + (item + ",").repeat(1000) + item + "]}");
     assertThat(more.statusCode()).isEqualTo(400);
     assertThat(more.body()).contains("more than 1000 messages");
-    await("all", () -> arrived("Subject: thousandth").size() == 1000);
+    Await.until(TIMEOUT, "all", () -> arrived("Subject: thousandth").size() == 1000);
   }
 
   @ParameterizedTest

@@ -3,7 +3,6 @@ package io.mailraft.node.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.node.rig.SendApiCase;
-import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -45,9 +44,10 @@ class LongReadsTest extends SendApiCase {
   @ParameterizedTest
   @ValueSource(strings = {"/queued/deferred/default?start=99999", "/v1/messages?state=cancelled"})
   void i13_a_short_request_does_not_wait_for_all_long_ones(String path) throws Exception {
-    HttpRequest request = HttpRequest.newBuilder(URI.create(base + path)).build();
+    HttpRequest request = node.http().request(path).build();
     List<CompletableFuture<HttpResponse<String>>> reads =
-        Stream.generate(() -> client.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
+        Stream.generate(
+                () -> node.http().client().sendAsync(request, HttpResponse.BodyHandlers.ofString()))
             .limit(REQUESTS)
             .toList();
     CompletableFuture.anyOf(reads.toArray(CompletableFuture[]::new)).join();

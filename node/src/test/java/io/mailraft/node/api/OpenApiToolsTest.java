@@ -77,7 +77,7 @@ class OpenApiToolsTest extends SendApiCase {
         "nodenext",
         "client.mts",
         "example.mts");
-    assertThat(node("client.mjs", base).lines())
+    assertThat(node("client.mjs", node.http().url()).lines())
         .containsExactly("recipient ada@example.net", "admin 401 401 undefined");
   }
 

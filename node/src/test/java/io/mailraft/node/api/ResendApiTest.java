@@ -1,16 +1,19 @@
 package io.mailraft.node.api;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.mailraft.node.rig.SendApiCase;
+import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,9 +51,14 @@ class ResendApiTest extends SendApiCase {
 
   /** Runs a program. Returns its output; empty if it is not installed or fails. */
   static Optional<String> run(String... command) throws Exception {
+    return run(Map.of(), command);
+  }
+
+  private static Optional<String> run(Map<String, String> environment, String... command)
+      throws Exception {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().putIfAbsent("NODE_PATH", MODULES.resolve("node_modules").toString());
-    builder.environment().put("RESEND_BASE_URL", base + "/");
+    builder.environment().putAll(environment);
     builder.environment().put("RESEND_API_KEY", "re_123");
     Process process;
     try {
@@ -77,7 +85,8 @@ class ResendApiTest extends SendApiCase {
         })();
         """
             .formatted("() => " + String.join(", () => ", calls));
-    return new ObjectMapper().readTree(run("node", "-e", script).orElseThrow());
+    Map<String, String> environment = Map.of("RESEND_BASE_URL", node.http().url() + "/");
+    return new ObjectMapper().readTree(run(environment, "node", "-e", script).orElseThrow());
   }
 
   @Test
@@ -93,7 +102,7 @@ class ResendApiTest extends SendApiCase {
             })""",
             "resend.emails.get(id())");
     assertThat(results.at("/0/error").isNull()).as(results.toString()).isTrue();
-    await("the email", () -> arrived("Subject: by resend").size() == 1);
+    Await.until(TIMEOUT, "the email", () -> arrived("Subject: by resend").size() == 1);
     assertThat(arrived("Subject: by resend").getFirst())
         .contains("Reply-To: help@example.com", "X-Entity-Ref-ID: 17", "Cc: bob@example.net")
         .containsAnyOf("inside", "aW5zaWRl");
@@ -105,7 +114,7 @@ class ResendApiTest extends SendApiCase {
     String id = email.get("id").asText();
     HttpResponse<String> answer = checked("get", "/emails/{id}", get("/emails/" + id));
     assertThat(answer.statusCode()).isEqualTo(200);
-    await("its end", () -> lastEvent(id).equals("delivered"));
+    Await.until(TIMEOUT, "its end", () -> lastEvent(id).equals("delivered"));
   }
 
   private static String lastEvent(String id) {
@@ -153,7 +162,7 @@ class ResendApiTest extends SendApiCase {
     assertThat(results.at("/1/data/data")).hasSize(1);
     assertThat(results.at("/1/data/errors/0/index").asInt()).isEqualTo(1);
     assertThat(results.at("/2/data/data/0/id")).isEqualTo(results.at("/3/data/data/0/id"));
-    await("two emails", () -> arrived("Subject: in a batch").size() == 2);
+    Await.until(TIMEOUT, "two emails", () -> arrived("Subject: in a batch").size() == 2);
     assertThat(arrived("Subject: in no batch")).isEmpty();
   }
 

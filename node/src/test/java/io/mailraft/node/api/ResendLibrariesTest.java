@@ -1,5 +1,7 @@
 package io.mailraft.node.api;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -7,7 +9,8 @@ import static org.assertj.core.api.Assertions.within;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.api.admin.Role;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
@@ -57,21 +60,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ResendLibrariesTest {
   private static final String SECRET = "whsec_" + Base64.getEncoder().encodeToString(new byte[24]);
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final Queue<String> ARRIVED = new ConcurrentLinkedQueue<>();
   private static final Queue<Map<String, String>> WEBHOOKS = new ConcurrentLinkedQueue<>();
 
-  private static SmtpSink sink;
   private static HttpServer application;
-  private static RelayNode node;
+  private static TestNode node;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    sink =
-        SmtpSink.start(
-            SmtpSink.Options.of(message -> ARRIVED.add(new String(message.content(), UTF_8)))
-                .withScript(
-                    SinkScript.atRecipient(
-                        "unknown@example.net", SinkAction.reply("550 5.1.1 No such user"))));
     application = HttpServer.create(SmtpSink.loopback(0), 0);
     application.createContext(
         "/",
@@ -88,31 +83,34 @@ final class ResendLibrariesTest {
         });
     application.start();
     node =
-        new RelayNode(
-            directory,
-            "",
-            """
-    zones: { default: { host: 127.0.0.1, port: %d } }
+        TestNode.in(directory)
+            .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
+            .http("auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]")
+            .script(
+                SinkScript.atRecipient(
+                    "unknown@example.net", SinkAction.reply("550 5.1.1 No such user")))
+            .start(
+                """
     quotas: { senderDomains: { limited.example: { messages: 3/day } } }
     webhooks:
       endpoints:
         app: { url: "http://127.0.0.1:%d/", format: resend, secret: hook, tags: ["kind:hook"], allowedNetworks: [127.0.0.0/8] }
     """
-                .formatted(sink.port(), application.getAddress().getPort()));
-    node.secret("hook", SECRET);
+                    .formatted(application.getAddress().getPort()));
+    node.setSecret("hook", SECRET);
   }
 
   @AfterAll
   static void stop() throws IOException {
     node.close();
     application.stop(0);
-    sink.close();
   }
 
   /** Sends JSON that is written with single quotes. */
   private static JsonNode call(
       int status, String method, String path, String body, String... headers) throws IOException {
-    HttpResponse<String> response = node.http(method, path, body.replace('\'', '"'), headers);
+    HttpResponse<String> response =
+        node.http().send(method, path, body.replace('\'', '"'), headers);
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
     JsonNode answer = JSON.readTree(response.body());
     assertThat(answer.path("statusCode").asInt(200))
@@ -134,7 +132,7 @@ final class ResendLibrariesTest {
 
   private static String arrived(String id) throws Exception {
     assertThat(node.outcomes(id)).containsExactly("delivered");
-    return ARRIVED.stream().filter(content -> content.contains(id)).findFirst().orElseThrow();
+    return node.inbox().textsWith(id).getFirst();
   }
 
   private static byte[] attachment(String content, int index) throws Exception {
@@ -237,8 +235,7 @@ final class ResendLibrariesTest {
     assertThat(Instant.parse(call(200, "GET", "/emails/" + id, "{}").get("scheduled_at").asText()))
         .isCloseTo(due.plusDays(1).toInstant(), within(1, ChronoUnit.SECONDS));
     call(200, "PATCH", "/emails/" + id, update.formatted("0s"));
-    Await.until(
-        RelayNode.TIMEOUT, "the delivery", () -> node.message(id).contains("\"delivered\""));
+    Await.until(TIMEOUT, "the delivery", () -> node.message(id).contains("\"delivered\""));
     assertThat(arrived(id))
         .contains(
             "Date: "
@@ -282,7 +279,7 @@ final class ResendLibrariesTest {
 
   @Test
   void a_strict_batch_is_accepted_completely_or_not_at_all() throws Exception {
-    node.account("other", "correct horse", "reserved.example");
+    node.setAccount(account("other", "reserved.example").addRoles(Role.READ));
     String valid = email("shop@example.com", "no part", "");
     String limited = email("shop@limited.example", "no part", "");
     String twice = email("shop@example.com", "twice", "");
@@ -329,7 +326,7 @@ final class ResendLibrariesTest {
     ResendApiTest.install();
     String id =
         send("hook", ", 'cc': 'unknown@example.net', 'tags': [{'name': 'kind', 'value': 'hook'}]");
-    Await.until(RelayNode.TIMEOUT, "three events", () -> WEBHOOKS.size() == 3);
+    Await.until(TIMEOUT, "three events", () -> WEBHOOKS.size() == 3);
 
     String events =
         ResendApiTest.run(

@@ -1,5 +1,6 @@
 package io.mailraft.node.api;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.ClusterGrpc;
@@ -10,7 +11,7 @@ import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
-import java.net.URI;
+import io.mailraft.testkit.cluster.Await;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -45,7 +46,7 @@ class SendApiTest extends SendApiCase {
                 + id(answer)
                 + "\",\"from\":\"shop@example.com\","
                 + "\"to\":[\"ada@example.net\"]}\n");
-    await("the message", () -> arrived("Subject: first of all").size() == 1);
+    Await.until(TIMEOUT, "the message", () -> arrived("Subject: first of all").size() == 1);
   }
 
   @Test
@@ -74,9 +75,9 @@ class SendApiTest extends SendApiCase {
     HttpResponse<String> account =
         post(MESSAGES, body, "Idempotency-Key", "once", "X-Authenticated-User", "another");
     assertThat(id(account)).isNotEqualTo(id(first));
-    await("both", () -> arrived("Subject: only once").size() == 2);
+    Await.until(TIMEOUT, "both", () -> arrived("Subject: only once").size() == 2);
     post(MESSAGES, message("after them", ""));
-    await("one more", () -> arrived("Subject: after them").size() == 1);
+    Await.until(TIMEOUT, "one more", () -> arrived("Subject: after them").size() == 1);
     assertThat(arrived("Subject: only once")).hasSize(2);
     assertThat(arrived("Subject: another one")).isEmpty();
   }
@@ -100,10 +101,10 @@ class SendApiTest extends SendApiCase {
     assertThat(get("/queued/deferred/default").body()).contains(id(answer));
     Instant soon = Instant.now().plusMillis(700);
     post(MESSAGES, message("a bit later", ", \"sendAt\": \"" + soon + "\""));
-    await("retry time", () -> arrived("Subject: a bit later").size() == 1);
+    Await.until(TIMEOUT, "retry time", () -> arrived("Subject: a bit later").size() == 1);
     assertThat(Instant.now()).isAfterOrEqualTo(soon);
     post(MESSAGES, message("late already", ", \"sendAt\": \"2001-01-01T00:00:00+01:00\""));
-    await("it at once", () -> arrived("Subject: late already").size() == 1);
+    Await.until(TIMEOUT, "it at once", () -> arrived("Subject: late already").size() == 1);
     assertThat(arrived("Subject: much later")).isEmpty();
   }
 
@@ -113,7 +114,7 @@ class SendApiTest extends SendApiCase {
     SuspendRequest suspend =
         SuspendRequest.newBuilder().setTarget(shop).setAuthor("ann").setReason("test").build();
     assertThat(
-            admin
+            node.admin()
                 .call(ClusterGrpc.getSuspendMethod(), suspend, Duration.ofSeconds(30))
                 .getChanged())
         .isTrue();
@@ -127,7 +128,9 @@ class SendApiTest extends SendApiCase {
     ResumeRequest resume =
         ResumeRequest.newBuilder().setTarget(shop).setAuthor("ann").setReason("test").build();
     assertThat(
-            admin.call(ClusterGrpc.getResumeMethod(), resume, Duration.ofSeconds(30)).getChanged())
+            node.admin()
+                .call(ClusterGrpc.getResumeMethod(), resume, Duration.ofSeconds(30))
+                .getChanged())
         .isTrue();
     assertThat(post(MESSAGES, message("resumed", ""), "X-Authenticated-User", "shop").statusCode())
         .isEqualTo(202);
@@ -214,7 +217,8 @@ class SendApiTest extends SendApiCase {
     for (String encoding : List.of("utf8", "utf-8", "text")) {
       String subject = "with attachments " + encoding;
       post(MESSAGES, message(subject, attachments.formatted(encoding)));
-      await("the message", () -> arrived("Subject: " + subject + "\r\n").size() == 1);
+      Await.until(
+          TIMEOUT, "the message", () -> arrived("Subject: " + subject + "\r\n").size() == 1);
       assertThat(arrived("Subject: " + subject + "\r\n").getFirst())
           .contains("\r\nAAECAw==\r\n")
           .containsAnyOf("in plain text", "aW4gcGxhaW4gdGV4dA==");
@@ -226,13 +230,14 @@ class SendApiTest extends SendApiCase {
         .contains("\"path\":\"attachments[1].content\"")
         .contains("is not valid base64; for text, add");
     String zoneMta = message("as in Nodemailer", attachments.formatted("utf8"));
-    client.send(
-        HttpRequest.newBuilder(URI.create(base + "/send"))
-            .header("Content-Type", "application/json")
-            .POST(HttpRequest.BodyPublishers.ofString(zoneMta))
-            .build(),
-        HttpResponse.BodyHandlers.ofString());
-    await("the message", () -> arrived("Subject: as in Nodemailer").size() == 1);
+    node.http()
+        .send(
+            node.http()
+                .request("/send")
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(zoneMta))
+                .build());
+    Await.until(TIMEOUT, "the message", () -> arrived("Subject: as in Nodemailer").size() == 1);
     // The text AAECAw== itself, in base64.
     assertThat(arrived("Subject: as in Nodemailer").getFirst()).contains("QUFFQ0F3PT0=");
   }
@@ -244,19 +249,17 @@ class SendApiTest extends SendApiCase {
     assertThat(nowhere.headers().firstValue("content-type")).hasValue("application/problem+json");
     assertThat(nowhere.body()).contains("\"status\":404").contains("\"instance\":\"/v1/nowhere\"");
     HttpRequest put =
-        HttpRequest.newBuilder(URI.create(base + BATCH))
-            .PUT(HttpRequest.BodyPublishers.ofString("{}"))
-            .build();
-    HttpResponse<String> notAllowed = client.send(put, HttpResponse.BodyHandlers.ofString());
+        node.http().request(BATCH).PUT(HttpRequest.BodyPublishers.ofString("{}")).build();
+    HttpResponse<String> notAllowed = node.http().send(put);
     assertThat(notAllowed.statusCode()).isEqualTo(405);
     assertThat(notAllowed.body()).contains("\"code\":\"MethodNotAllowed\"");
     HttpRequest text =
-        HttpRequest.newBuilder(URI.create(base + MESSAGES))
+        node.http()
+            .request(MESSAGES)
             .header("Content-Type", "text/plain")
             .POST(HttpRequest.BodyPublishers.ofString("hello"))
             .build();
-    HttpResponse<String> type =
-        checked("post", MESSAGES, client.send(text, HttpResponse.BodyHandlers.ofString()));
+    HttpResponse<String> type = checked("post", MESSAGES, node.http().send(text));
     assertThat(type.statusCode()).isEqualTo(415);
     HttpResponse<String> large =
         post(MESSAGES, message("large", ", \"html\": \"" + "x".repeat(1_100_000) + "\""));
@@ -274,7 +277,7 @@ class SendApiTest extends SendApiCase {
     String waiting =
         id(post(MESSAGES, message("told later", terms + ", \"sendAt\": \"" + later + "\"")));
     String sent = id(post(MESSAGES, message("told now", terms)));
-    await("the message", () -> arrived("Subject: told now").size() == 1);
+    Await.until(TIMEOUT, "the message", () -> arrived("Subject: told now").size() == 1);
     for (String id : List.of(waiting, sent)) {
       HttpResponse<String> message = get(MESSAGES + "/{id}", id, "");
       assertThat(message.body())
@@ -285,7 +288,7 @@ class SendApiTest extends SendApiCase {
     assertThat(get(MESSAGES + "/{id}", waiting, "").body())
         .contains("\"state\":\"deferred\"")
         .contains("\"sendAt\":\"");
-    await("its end", () -> endedAs(sent, "delivered"));
+    Await.until(TIMEOUT, "its end", () -> endedAs(sent, "delivered"));
     assertThat(get(MESSAGES + "/{id}/events", sent, "").body()).contains("\"type\":\"delivered\"");
     assertThat(get(MESSAGES, "", "?tag=told").body()).contains(waiting).contains(sent);
     assertThat(get(MESSAGES, "", "?state=none").statusCode()).isEqualTo(400);
@@ -324,9 +327,9 @@ class SendApiTest extends SendApiCase {
     assertThat(change("PATCH", moved, "", example).body()).contains("\"changed\":1");
     Instant soon = Instant.now().plusMillis(300);
     change("PATCH", moved, "", "{\"sendAt\": \"" + soon + "\"}");
-    await("the new time", () -> arrived("Subject: moved by the client").size() == 1);
+    Await.until(TIMEOUT, "the new time", () -> arrived("Subject: moved by the client").size() == 1);
     assertThat(Instant.now()).isAfterOrEqualTo(soon);
-    await("its end", () -> endedAs(moved, "delivered"));
+    Await.until(TIMEOUT, "its end", () -> endedAs(moved, "delivered"));
     assertThat(get(MESSAGES + "/{id}/events", moved, "").body())
         .contains("\"type\":\"rescheduled\"");
     HttpResponse<String> tooLate =
@@ -338,7 +341,7 @@ class SendApiTest extends SendApiCase {
     assertThat(change("POST", hurried, "/retry", "").body()).contains("\"code\":\"Scheduled\"");
     assertThat(change("PATCH", hurried, "", "{\"sendAt\": \"" + Instant.EPOCH + "\"}").body())
         .contains("\"changed\":1");
-    await("it at once", () -> arrived("Subject: hurried by the client").size() == 1);
+    Await.until(TIMEOUT, "it at once", () -> arrived("Subject: hurried by the client").size() == 1);
     assertThat(arrived("Subject: cancelled by the client")).isEmpty();
   }
 
@@ -355,17 +358,18 @@ class SendApiTest extends SendApiCase {
       String method, String path, int status, String text) throws Exception {
     CompletableFuture<Void> attempt = new CompletableFuture<>();
     CompletableFuture<SinkAction> reply = new CompletableFuture<>();
-    script =
-        point -> {
-          if (point.stage() != SessionStage.RCPT || !point.argument().startsWith("slow@")) {
-            return SinkAction.PROCEED;
-          }
-          attempt.complete(null);
-          return reply.join();
-        };
+    node.inbox()
+        .setScript(
+            point -> {
+              if (point.stage() != SessionStage.RCPT || !point.argument().startsWith("slow@")) {
+                return SinkAction.PROCEED;
+              }
+              attempt.complete(null);
+              return reply.join();
+            });
     String id = id(post(MESSAGES, message("attempted", "").replace("ada@", "slow@")));
     try {
-      await("the attempt", attempt::isDone);
+      Await.until(TIMEOUT, "the attempt", attempt::isDone);
 
       HttpResponse<String> answer =
           checked(
@@ -377,9 +381,9 @@ class SendApiTest extends SendApiCase {
       assertThat(answer.body()).contains(text);
     } finally {
       reply.complete(SinkAction.reply("451 4.3.0 later"));
-      script = SinkScript.OBEDIENT;
+      node.inbox().setScript(SinkScript.OBEDIENT);
     }
-    await("the cancellation", () -> endedAs(id, "cancelled"));
+    Await.until(TIMEOUT, "the cancellation", () -> endedAs(id, "cancelled"));
   }
 
   @Test
@@ -387,7 +391,7 @@ class SendApiTest extends SendApiCase {
     String later = ", \"sendAt\": \"" + Instant.now().plus(3, ChronoUnit.DAYS) + "\"";
     String id = id(post(MESSAGES, message("hurried as in ZoneMTA", later)));
     assertThat(send("PUT", "/message/" + id + "/001", "").body()).contains("\"success\":true");
-    await("it at once", () -> arrived("Subject: hurried as in ZoneMTA").size() == 1);
+    Await.until(TIMEOUT, "it at once", () -> arrived("Subject: hurried as in ZoneMTA").size() == 1);
   }
 
   @Test
@@ -415,7 +419,7 @@ class SendApiTest extends SendApiCase {
   @Test
   void messages_are_found_by_words_of_their_subject() throws Exception {
     String id = id(post(MESSAGES, message("Große Rechnung 4711-a", "")));
-    await("the message", () -> endedAs(id, "delivered"));
+    Await.until(TIMEOUT, "the message", () -> endedAs(id, "delivered"));
     for (String found : List.of("rechnung", "4711%20RECHNUNG", "gro%C3%9Fe", "4711-A")) {
       assertThat(get(MESSAGES, "", "?subject=" + found).body()).as(found).contains(id);
     }

@@ -1,13 +1,13 @@
 package io.mailraft.node.api;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.node.rig.SendApiCase;
-import java.net.URI;
+import io.mailraft.testkit.cluster.Await;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Locale;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,13 +23,14 @@ class SuppressionApiTest extends SendApiCase {
   private static HttpResponse<String> call(String method, String path, String type, String body)
       throws Exception {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(base + path))
+        node.http()
+            .request(path)
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
     if (!type.isEmpty()) {
       request.header("Content-Type", type);
     }
-    return client.send(request.build(), BodyHandlers.ofString());
+    return node.http().send(request.build());
   }
 
   private static String submit(String... recipients) throws Exception {
@@ -37,18 +38,15 @@ class SuppressionApiTest extends SendApiCase {
     return id(post(MESSAGES, "{\"from\":\"s@s.example\",\"to\":[\"" + to + "\"],\"text\":\"x\"}"));
   }
 
-  private static void awaitState(String id, String state) {
-    await(
+  private static void awaitState(String id, String state) throws Exception {
+    Await.until(
+        TIMEOUT,
         "message " + id + " with a delivery that is " + state,
         () -> message(id).contains("\"state\":\"" + state + "\""));
   }
 
   private static String message(String id) {
-    try {
-      return get(MESSAGES + "/" + id).body();
-    } catch (Exception e) {
-      throw new AssertionError(e);
-    }
+    return get(MESSAGES + "/" + id).body();
   }
 
   private static String json(String method, String path, String body) throws Exception {

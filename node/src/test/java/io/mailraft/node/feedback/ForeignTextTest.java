@@ -1,34 +1,19 @@
 package io.mailraft.node.feedback;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.testkit.FreePorts;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
-import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -48,83 +33,41 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 class ForeignTextTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
   private static final String UNKNOWN = "550 5.1.1 <{}>: Recipient address rejected: User unknown";
 
-  private final HttpClient client = HttpClient.newHttpClient();
   private final AtomicInteger numbers = new AtomicInteger();
-  private volatile SinkScript script = SinkScript.OBEDIENT;
-  private SmtpSink sink;
-  private Node node;
-  private String http;
-  private InetSocketAddress smtp;
+  private TestNode node;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    sink = SmtpSink.start(SmtpSink.Options.of(_ -> {}).withScript(point -> script.at(point)));
-    List<Integer> ports = FreePorts.free(4);
-    http = "http://127.0.0.1:" + ports.get(2);
-    smtp = SmtpSink.loopback(ports.get(1));
-    Path file = directory.resolve("mailraft.yaml");
-    Files.writeString(
-        file,
-        """
-        node: { dataDir: "%s" }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d" }
-        http: { listen: "127.0.0.1:%d" }
-        admin: { listen: "127.0.0.1:%d" }
-        dns: { servers: ["127.0.0.1:9"] }
+    node =
+        TestNode.in(directory)
+            .start(
+                """
         delivery: { retry: [1s] }
-        zones: { default: { host: 127.0.0.1, port: %d } }
+        zones: { default: { $SINK } }
         receivers:
           default:
             automation: [{ when: ip_blocklisted, times: 2, do: pause_source }]
         suppression: { unknownRecipients: 90d }
-        """
-            .formatted(
-                directory.resolve("data"),
-                ports.get(0),
-                ports.get(1),
-                ports.get(2),
-                ports.get(3),
-                sink.port()));
-    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-    node =
-        new Node(
-            loaded,
-            Optional.empty(),
-            directory,
-            InstantSource.system(),
-            LoggingSetup.apply(loaded.config().log()),
-            _ -> {});
-    node.start();
+        """);
   }
 
   @AfterAll
   void stop() throws Exception {
     node.close();
-    sink.close();
-    client.close();
   }
 
   private String get(String path) {
-    HttpRequest request = HttpRequest.newBuilder(URI.create(http + path)).build();
-    return client.sendAsync(request, BodyHandlers.ofString()).join().body();
+    return node.http().get(path).body();
   }
 
   private String send(String... recipients) throws Exception {
     String body =
         "{\"from\":\"shop@example.com\",\"to\":[\"%s\"],\"text\":\"x\"}"
             .formatted(String.join("\",\"", recipients));
-    HttpResponse<String> response =
-        client.send(
-            HttpRequest.newBuilder(URI.create(http + "/v1/messages"))
-                .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString(body))
-                .build(),
-            BodyHandlers.ofString());
+    HttpResponse<String> response = node.http().post("/v1/messages", body);
     Matcher id = ID.matcher(response.body());
     assertThat(id.find()).as(response.body()).isTrue();
     return id.group(1);
@@ -147,7 +90,7 @@ class ForeignTextTest {
   /** Returns the list once it has the entries of all earlier bounces, which are added in order. */
   private String suppressed() throws Exception {
     String last = "last" + numbers.incrementAndGet() + "@example.net";
-    script = point -> refuse(point, last, UNKNOWN);
+    node.inbox().setScript(point -> refuse(point, last, UNKNOWN));
     var _ = send(last);
     Await.until(TIMEOUT, "the entry", () -> get("/v1/suppressions.csv").contains(last));
     return get("/v1/suppressions.csv");
@@ -171,7 +114,7 @@ class ForeignTextTest {
       throws Exception {
     String first = "first" + numbers.incrementAndGet() + "@example.net";
     String second = "second" + numbers.incrementAndGet() + "@example.net";
-    script = SinkScript.at(stage, SinkAction.reply(reply.replace("FIRST", first)));
+    node.inbox().setScript(SinkScript.at(stage, SinkAction.reply(reply.replace("FIRST", first))));
     awaitEvents(send(first, second), "bounced", 2);
     String list = suppressed();
     assertThat(list.contains(first)).as(list).isEqualTo(firstSuppressed);
@@ -180,9 +123,10 @@ class ForeignTextTest {
 
   @Test
   void the_kelvin_sign_does_not_suppress_an_address_with_a_k() throws Exception {
-    script = SinkScript.at(SessionStage.RCPT, SinkAction.reply("550 5.1.1 User unknown"));
+    node.inbox()
+        .setScript(SinkScript.at(SessionStage.RCPT, SinkAction.reply("550 5.1.1 User unknown")));
     // The HTTP API converts domains before it queues a message.
-    try (SmtpClientSession session = SmtpClientSession.open(smtp, TIMEOUT)) {
+    try (SmtpClientSession session = node.smtp().connect()) {
       for (String line :
           List.of(
               "EHLO client.example",
@@ -205,17 +149,17 @@ class ForeignTextTest {
   @Test
   void an_unknown_recipient_with_the_name_of_a_blocklist_does_not_stop_other_mail()
       throws Exception {
-    script = point -> refuse(point, "rbl=", UNKNOWN);
+    node.inbox().setScript(point -> refuse(point, "rbl=", UNKNOWN));
     awaitEvents(send("rbl=x@example.net"), "bounced", 1);
     awaitEvents(send("good@example.net"), "delivered", 1);
   }
 
   @Test
   void retries_of_one_delivery_do_not_start_an_automatic_action() throws Exception {
-    script = point -> refuse(point, "listed@", "554 5.7.1 Listed in an RBL");
+    node.inbox().setScript(point -> refuse(point, "listed@", "554 5.7.1 Listed in an RBL"));
     String id = send("listed@example.net");
     awaitEvents(id, "deferred", 4);
-    script = SinkScript.OBEDIENT;
+    node.inbox().setScript(SinkScript.OBEDIENT);
     awaitEvents(id, "delivered", 1);
   }
 }

@@ -1,8 +1,8 @@
 package io.mailraft.node.feedback;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
@@ -13,34 +13,20 @@ import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RotateKeysRequest;
-import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetAccountRequest;
-import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.admin.StatisticsGrpc;
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.testkit.FreePorts;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -60,18 +46,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class IncomingReportsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
 
-  private final List<SmtpSink.Received> sent = new CopyOnWriteArrayList<>();
-  private final HttpClient client = HttpClient.newHttpClient();
   private Path script;
-  private SmtpSink sink;
-  private Node node;
-  private int reportPort;
-  private String http;
-  private String admin;
-  private Path dataDirectory;
+  private TestNode node;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
@@ -79,62 +57,24 @@ class IncomingReportsTest {
     try (var resource = IncomingReportsTest.class.getResourceAsStream("report.py")) {
       Files.copy(resource, script);
     }
-    sink = SmtpSink.start(SmtpSink.Options.of(sent::add));
-    List<Integer> ports = FreePorts.free(5);
-    reportPort = ports.get(4);
-    http = "http://127.0.0.1:" + ports.get(2);
-    Path file = directory.resolve("mailraft.yaml");
-    Files.writeString(
-        file,
-        """
-        node: { dataDir: "%s" }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d" }
-        http: { listen: "127.0.0.1:%d", anonymous: [send, read, operate] }
-        admin: { listen: "127.0.0.1:%d" }
-        reportListener: { listen: "127.0.0.1:%d" }
-        dns: { servers: ["127.0.0.1:9"] }
+    node =
+        TestNode.in(directory)
+            .http("anonymous: [send, read, operate]")
+            .start(
+                """
+        reportListener: { $LISTEN }
         zones:
-          default: { host: 127.0.0.1, port: %d }
-          forwarded: { host: 127.0.0.1, port: %d, senderDomains: [elsewhere.example] }
+          default: { $SINK }
+          forwarded: { $SINK, senderDomains: [elsewhere.example] }
         reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [default] }
         rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com } }
         suppression: { unknownRecipients: 90d, complaints: 365d }
-        """
-            .formatted(
-                directory.resolve("data"),
-                ports.get(0),
-                ports.get(1),
-                ports.get(2),
-                ports.get(3),
-                reportPort,
-                sink.port(),
-                sink.port()));
-    dataDirectory = directory.resolve("data");
-    admin = "http://127.0.0.1:" + ports.get(3);
-    startNode();
-  }
-
-  private void startNode() throws Exception {
-    Path directory = dataDirectory.getParent();
-    Path file = directory.resolve("mailraft.yaml");
-    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-    node =
-        new Node(
-            loaded,
-            Optional.empty(),
-            directory,
-            InstantSource.system(),
-            LoggingSetup.apply(loaded.config().log()),
-            _ -> {});
-    node.start();
+        """);
   }
 
   @AfterAll
   void stop() throws Exception {
     node.close();
-    sink.close();
-    client.close();
   }
 
   /** Sends a message and returns its id after all recipients have it. */
@@ -150,7 +90,7 @@ class IncomingReportsTest {
         TIMEOUT,
         "delivery",
         () ->
-            sent.stream()
+            node.inbox().messages().stream()
                 .flatMap(message -> message.recipients().stream())
                 .toList()
                 .containsAll(List.of(recipients)));
@@ -158,26 +98,19 @@ class IncomingReportsTest {
   }
 
   private String returnPath(String recipient) {
-    return sent.stream()
+    return node.inbox().messages().stream()
         .filter(message -> message.recipients().contains(recipient))
         .map(SmtpSink.Received::mailFrom)
         .findFirst()
         .orElseThrow();
   }
 
-  private String get(String path) throws IOException, InterruptedException {
-    return client
-        .send(HttpRequest.newBuilder(URI.create(http + path)).build(), BodyHandlers.ofString())
-        .body();
+  private String get(String path) {
+    return node.http().get(path).body();
   }
 
-  private String post(String path, String json) throws IOException, InterruptedException {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(http + path))
-            .header("Content-Type", "application/json")
-            .POST(BodyPublishers.ofString(json))
-            .build();
-    return client.send(request, BodyHandlers.ofString()).body();
+  private String post(String path, String json) {
+    return node.http().post(path, json).body();
   }
 
   private static String run(String... command) throws Exception {
@@ -190,18 +123,20 @@ class IncomingReportsTest {
   private String report(String kind, String recipient, String... more) throws Exception {
     List<String> command =
         new ArrayList<>(
-            List.of("python3", script.toString(), String.valueOf(reportPort), kind, recipient));
+            List.of(
+                "python3",
+                script.toString(),
+                String.valueOf(node.reports().port()),
+                kind,
+                recipient));
     command.addAll(List.of(more));
     return run(command.toArray(String[]::new));
   }
 
   private SmtpSink.Received awaitForwarded(String recipient) throws Exception {
-    Await.until(
-        TIMEOUT,
-        "mail to " + recipient,
-        () -> sent.stream().anyMatch(message -> message.recipients().contains(recipient)));
+    node.inbox().awaitTo(recipient);
     SmtpSink.Received forwarded =
-        sent.stream()
+        node.inbox().messages().stream()
             .filter(message -> message.recipients().contains(recipient))
             .reduce((_, last) -> last)
             .orElseThrow();
@@ -219,14 +154,16 @@ class IncomingReportsTest {
             content = (field + "Subject: oversized\\r\\n\\r\\nx\\r\\n").encode()
             smtp.sendmail("a@example.net", "postmaster@bounces.example.com", content)
         """;
-    assertThat(run("python3", "-c", client, String.valueOf(reportPort))).isEmpty();
+    assertThat(run("python3", "-c", client, String.valueOf(node.reports().port()))).isEmpty();
     assertThat(get("/v1/messages?subject=oversized"))
         .contains("\u00fc".repeat(400))
         .hasSizeLessThan(3_000);
     Await.until(
         TIMEOUT,
         "the forwarded mail",
-        () -> sent.stream().anyMatch(message -> message.content().length > 800_000));
+        () ->
+            node.inbox().messages().stream()
+                .anyMatch(message -> message.content().length > 800_000));
   }
 
   @Test
@@ -305,7 +242,7 @@ class IncomingReportsTest {
         TIMEOUT,
         "mail to the postmaster",
         () ->
-            sent.stream()
+            node.inbox().messages().stream()
                 .anyMatch(
                     message ->
                         new String(message.content(), StandardCharsets.UTF_8)
@@ -366,7 +303,7 @@ class IncomingReportsTest {
                     "python3",
                     "-c",
                     program,
-                    String.valueOf(reportPort),
+                    String.valueOf(node.reports().port()),
                     returnPath("flood@reply.example"),
                     returnPath("other@reply.example"))
                 .lines())
@@ -391,16 +328,8 @@ class IncomingReportsTest {
   private String deliverAs(String key, String recipient) throws Exception {
     String body =
         "{\"from\":\"app@example.com\",\"to\":\"%s\",\"text\":\"x\"}".formatted(recipient);
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(http + "/v1/messages"))
-            .headers("Content-Type", "application/json", "Authorization", "Bearer " + key)
-            .POST(BodyPublishers.ofString(body))
-            .build();
-    assertThat(client.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(202);
-    Await.until(
-        TIMEOUT,
-        "delivery",
-        () -> sent.stream().anyMatch(message -> message.recipients().contains(recipient)));
+    assertThat(node.http().withKey(key).post("/v1/messages", body).statusCode()).isEqualTo(202);
+    node.inbox().awaitTo(recipient);
     return returnPath(recipient);
   }
 
@@ -445,7 +374,7 @@ class IncomingReportsTest {
   void swaks_can_neither_relay_nor_use_a_forged_return_path() throws Exception {
     deliver("victim@forged.example", "other@forged.example");
     String forged = returnPath("victim@forged.example").replaceFirst("-1-", "-2-");
-    String server = "127.0.0.1:" + reportPort;
+    String server = "127.0.0.1:" + node.reports().port();
     assertThat(run("swaks", "--server", server, "--to", forged))
         .contains("550 5.1.1 No such return path");
     assertThat(run("swaks", "--server", server, "--to", "ada@example.net"))
@@ -455,18 +384,10 @@ class IncomingReportsTest {
   }
 
   private <T> T adminStub(Class<T> type) throws IOException {
-    String token = Files.readString(dataDirectory.resolve("admin.token")).strip();
-    return GrpcClients.builder(admin).setHeader("authorization", "Bearer " + token).build(type);
-  }
-
-  private void setSecret(String name, String value) throws IOException {
-    var _ =
-        adminStub(SecretsGrpc.SecretsBlockingStub.class)
-            .setSecret(
-                SetSecretRequest.newBuilder()
-                    .setName(name)
-                    .setValue(ByteString.copyFromUtf8(value))
-                    .build());
+    String token = Files.readString(node.config().node().dataDir().resolve("admin.token")).strip();
+    return GrpcClients.builder("http://" + node.config().admin().listen())
+        .setHeader("authorization", "Bearer " + token)
+        .build(type);
   }
 
   @Test
@@ -481,14 +402,14 @@ class IncomingReportsTest {
         TIMEOUT,
         "deferral without the key",
         () -> responds("GET", events, "The key of rewriting.srs is missing"));
-    setSecret("srs", "tops3cr3t");
+    node.setSecret("srs", "tops3cr3t");
     Await.until(
         TIMEOUT,
         "delivery with the key",
         () ->
             responds("PUT", "/message/" + id.group(1) + "/001", "")
                 && responds("PUT", "/message/" + id.group(1) + "/002", "")
-                && sent.stream()
+                && node.inbox().messages().stream()
                     .anyMatch(message -> message.recipients().contains("a@fwd.example")));
     String sender = returnPath("a@fwd.example");
     assertThat(sender)
@@ -507,17 +428,12 @@ class IncomingReportsTest {
   @Test
   @Order(Integer.MAX_VALUE)
   void return_paths_and_srs_addresses_stay_valid_after_a_rotation_of_the_keys() throws Exception {
-    setSecret("srs", "tops3cr3t");
+    node.setSecret("srs", "tops3cr3t");
     String id = deliver("gone@rotated.example");
     post(
         "/v1/messages",
         "{\"from\":\"bob@elsewhere.example\",\"to\":[\"fwd@rotated.example\"],\"text\":\"x\"}");
-    Await.until(
-        TIMEOUT,
-        "the forwarded mail",
-        () ->
-            sent.stream()
-                .anyMatch(message -> message.recipients().contains("fwd@rotated.example")));
+    node.inbox().awaitTo("fwd@rotated.example");
     NodesGrpc.NodesBlockingStub nodes = adminStub(NodesGrpc.NodesBlockingStub.class);
     var _ = nodes.rotateKeys(RotateKeysRequest.newBuilder().setAuthor("ada").build());
     Await.until(
@@ -525,12 +441,12 @@ class IncomingReportsTest {
         "the end of the rotation",
         () -> nodes.getKeyRotation(GetKeyRotationRequest.getDefaultInstance()).getComplete());
     // The node must need neither its memory nor the old key.
-    node.close();
-    Path keyFile = dataDirectory.resolve("secrets.key");
+    node.stop();
+    Path keyFile = node.config().node().dataDir().resolve("secrets.key");
     List<String> keys = Files.readAllLines(keyFile);
     assertThat(keys).hasSize(2);
     Files.writeString(keyFile, keys.getFirst());
-    startNode();
+    node.start();
 
     assertThat(report("bounce", returnPath("gone@rotated.example"), "gone@rotated.example"))
         .startsWith("250 ");
@@ -541,10 +457,7 @@ class IncomingReportsTest {
   }
 
   private boolean responds(String method, String path, String text) {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(http + path))
-            .method(method, BodyPublishers.noBody())
-            .build();
-    return client.sendAsync(request, BodyHandlers.ofString()).join().body().contains(text);
+    HttpRequest request = node.http().request(path).method(method, BodyPublishers.noBody()).build();
+    return node.http().send(request).body().contains(text);
   }
 }

@@ -1,17 +1,12 @@
 package io.mailraft.node.feedback;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.testkit.FreePorts;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.SmtpSink.Received;
 import io.mailraft.testkit.cluster.Await;
 import jakarta.mail.Session;
@@ -21,23 +16,15 @@ import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeUtility;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Optional;
 import java.util.Properties;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.eclipse.angus.mail.dsn.DeliveryStatus;
 import org.eclipse.angus.mail.dsn.MultipartReport;
 import org.eclipse.angus.mail.smtp.SMTPMessage;
@@ -53,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class NotificationsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String ORIGINAL =
       """
       From: Ann <ann@example.com>
@@ -65,57 +51,28 @@ class NotificationsTest {
       """
           .replace("\n", "\r\n");
 
-  private static final List<Received> ARRIVED = new CopyOnWriteArrayList<>();
-  private static SmtpSink sink;
-  private static Node node;
-  private static int smtpPort;
-  private static int httpPort;
+  private static TestNode node;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    sink = SmtpSink.start(SmtpSink.Options.of(ARRIVED::add).withScript(NotificationsTest::reply));
-    List<Integer> ports = FreePorts.free(4);
-    smtpPort = ports.get(1);
-    httpPort = ports.get(2);
-    Path file = directory.resolve("mailraft.yaml");
-    Files.writeString(
-        file,
-        """
-        node: { dataDir: "%s" }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d", hostname: mx.example.com, scheduleByDate: true }
-        http: { listen: "127.0.0.1:%d", anonymous: [send, read, operate] }
-        admin: { listen: "127.0.0.1:%d" }
+    node =
+        TestNode.in(directory)
+            .smtp("hostname: mx.example.com, scheduleByDate: true")
+            .http("anonymous: [send, read, operate]")
+            .script(NotificationsTest::reply)
+            .start(
+                """
         zones:
-          default: { host: 127.0.0.1, port: %d }
-          reports: { host: 127.0.0.1, port: %d, senderDomains: [reports.example.com] }
+          default: { $SINK }
+          reports: { $SINK, senderDomains: [reports.example.com] }
         notifications: { delayAfter: 2s }
         mailerDaemon: { address: mailer-daemon@reports.example.com, postmaster: help@example.com }
-        """
-            .formatted(
-                directory.resolve("data"),
-                ports.get(0),
-                smtpPort,
-                httpPort,
-                ports.get(3),
-                sink.port(),
-                sink.port()));
-    LoadedConfig loaded = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-    node =
-        new Node(
-            loaded,
-            Optional.empty(),
-            directory,
-            InstantSource.system(),
-            LoggingSetup.apply(loaded.config().log()),
-            _ -> {});
-    node.start();
+        """);
   }
 
   @AfterAll
   static void stop() throws Exception {
     node.close();
-    sink.close();
   }
 
   private static SinkAction reply(SessionPoint point) {
@@ -136,7 +93,7 @@ class NotificationsTest {
       throws Exception {
     Properties properties = new Properties();
     properties.put("mail.smtp.host", "127.0.0.1");
-    properties.put("mail.smtp.port", String.valueOf(smtpPort));
+    properties.put("mail.smtp.port", String.valueOf(node.smtp().port()));
     properties.put("mail.mime.allowutf8", "true");
     Session session = Session.getInstance(properties);
     byte[] content = (header + "\r\nBody\r\n").getBytes(StandardCharsets.UTF_8);
@@ -158,7 +115,7 @@ class NotificationsTest {
   }
 
   private static List<Received> notifications(String sender) {
-    return ARRIVED.stream()
+    return node.inbox().messages().stream()
         .filter(message -> message.mailFrom().isEmpty() && message.recipients().contains(sender))
         .toList();
   }
@@ -340,8 +297,11 @@ class NotificationsTest {
     Await.until(
         TIMEOUT,
         "the message with a date that is too far away",
-        () -> ARRIVED.stream().anyMatch(one -> one.mailFrom().equals("dreamer@example.com")));
-    assertThat(ARRIVED).noneMatch(one -> one.mailFrom().equals("planner@example.com"));
+        () ->
+            node.inbox().messages().stream()
+                .anyMatch(one -> one.mailFrom().equals("dreamer@example.com")));
+    assertThat(node.inbox().messages())
+        .noneMatch(one -> one.mailFrom().equals("planner@example.com"));
   }
 
   @Test
@@ -354,7 +314,7 @@ class NotificationsTest {
                     + " \"deliverBy\": \"15s\"}")
             .split("\"id\":\"", 2)[1]
             .substring(0, 18);
-    Await.until(TIMEOUT, "the end", () -> body(id).contains("\"state\":\"expired\""));
+    Await.until(TIMEOUT, "the end", () -> node.message(id).contains("\"state\":\"expired\""));
     assertThat(get("/v1/messages/" + id + "/events")).contains("\"type\":\"expired\"");
     assertThat(text((MultipartReport) parse(notification("code@example.com")).getContent()))
         .contains("All attempts to deliver the message failed.");
@@ -366,33 +326,11 @@ class NotificationsTest {
         .contains("deliverBy", "is in the past");
   }
 
-  private static String body(String id) {
-    try {
-      return get("/v1/messages/" + id);
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
-    }
+  private static String post(String path, String json) {
+    return node.http().post(path, json).body();
   }
 
-  private static String post(String path, String json) throws Exception {
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      return client
-          .send(
-              HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + path))
-                  .header("Content-Type", "application/json")
-                  .POST(HttpRequest.BodyPublishers.ofString(json))
-                  .build(),
-              HttpResponse.BodyHandlers.ofString())
-          .body();
-    }
-  }
-
-  private static String get(String path) throws Exception {
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      URI uri = URI.create("http://127.0.0.1:" + httpPort + path);
-      return client
-          .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
-          .body();
-    }
+  private static String get(String path) {
+    return node.http().get(path).body();
   }
 }

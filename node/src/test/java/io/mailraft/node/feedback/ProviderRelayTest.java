@@ -1,12 +1,13 @@
 package io.mailraft.node.feedback;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -44,7 +45,7 @@ final class ProviderRelayTest {
   private static final List<SmtpSink> SINKS = new ArrayList<>();
 
   private static HttpServer authorization;
-  private static RelayNode node;
+  private static TestNode node;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
@@ -55,10 +56,10 @@ final class ProviderRelayTest {
         "host: 127.0.0.1, port: %d, tls: none, auth: { user: ann@example.com, secret: %%s, oauth2: { tokenUrl: 'http://127.0.0.1:%d/token', clientId: %%s } }"
             .formatted(sink(ProviderRelayTest::withToken), authorization.getAddress().getPort());
     node =
-        new RelayNode(
-            directory,
-            "",
-            """
+        TestNode.in(directory)
+            .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
+            .start(
+                """
     zones:
       default: { host: 127.0.0.1, port: %d }
       application: { recipientDomains: [application.example], %s }
@@ -67,26 +68,26 @@ final class ProviderRelayTest {
       provider: { recipientDomains: [provider.example], host: 127.0.0.1, port: %d, dkim: false, notificationSender: bounces@example.com }
       old: { recipientDomains: [old.example, "b\u00fccher.example"], host: 127.0.0.1, port: %d }
     """
-                .formatted(
-                    sink(
-                        point ->
-                            point.argument().startsWith("unknown@")
-                                ? SinkAction.reply("550 5.1.1 Unbekannter Empf\u00e4nger")
-                                : SinkAction.PROCEED),
-                    login.formatted(
-                        "client", "application, scope: 'https://mail.example/.default'"),
-                    login.formatted("client", "person, refreshToken: refresh"),
-                    login.formatted("wrong", "application"),
-                    sink(
-                        point ->
-                            point.stage() == SessionStage.MAIL && point.argument().isEmpty()
-                                ? SinkAction.reply("501 Invalid MAIL FROM address")
-                                : SinkAction.PROCEED),
-                    sink(SinkScript.at(SessionStage.EHLO, SinkAction.reply("502 Only HELO")))));
-    node.secret("client", "a&b c");
-    node.secret("wrong", "s3cret");
-    node.secret("refresh", "first");
-    node.key("example.com", "s1", Base64.getEncoder().encodeToString(new byte[32]));
+                    .formatted(
+                        sink(
+                            point ->
+                                point.argument().startsWith("unknown@")
+                                    ? SinkAction.reply("550 5.1.1 Unbekannter Empf\u00e4nger")
+                                    : SinkAction.PROCEED),
+                        login.formatted(
+                            "client", "application, scope: 'https://mail.example/.default'"),
+                        login.formatted("client", "person, refreshToken: refresh"),
+                        login.formatted("wrong", "application"),
+                        sink(
+                            point ->
+                                point.stage() == SessionStage.MAIL && point.argument().isEmpty()
+                                    ? SinkAction.reply("501 Invalid MAIL FROM address")
+                                    : SinkAction.PROCEED),
+                        sink(SinkScript.at(SessionStage.EHLO, SinkAction.reply("502 Only HELO")))));
+    node.setSecret("client", "a&b c");
+    node.setSecret("wrong", "s3cret");
+    node.setSecret("refresh", "first");
+    node.addDkimKey("example.com", "s1", Base64.getEncoder().encodeToString(new byte[32]));
   }
 
   @AfterAll
@@ -137,7 +138,7 @@ final class ProviderRelayTest {
 
   private static Received arrivedAt(String recipient) throws Exception {
     Await.until(
-        RelayNode.TIMEOUT,
+        TIMEOUT,
         "mail to " + recipient,
         () -> ARRIVED.stream().anyMatch(message -> message.recipients().contains(recipient)));
     return ARRIVED.stream()
@@ -153,7 +154,7 @@ final class ProviderRelayTest {
   @Test
   void a_zone_logs_in_with_client_credentials_or_a_refresh_token() throws Exception {
     for (String domain : List.of("application.example", "person.example")) {
-      assertThat(node.outcomes(node.send("ann@example.com", "", "bob@" + domain, MESSAGE)))
+      assertThat(node.outcomes(node.smtp().submit("ann@example.com", "", "bob@" + domain, MESSAGE)))
           .containsExactly("delivered");
     }
 
@@ -165,7 +166,7 @@ final class ProviderRelayTest {
 
   @Test
   void mail_waits_with_the_reason_if_there_is_no_token() throws Exception {
-    String id = node.send("ann@example.com", "", "bob@wrong.example", MESSAGE);
+    String id = node.smtp().submit("ann@example.com", "", "bob@wrong.example", MESSAGE);
 
     assertThat(node.outcomes(id)).containsExactly("deferred");
     assertThat(node.message(id))
@@ -175,9 +176,9 @@ final class ProviderRelayTest {
 
   @Test
   void a_zone_can_leave_mail_unsigned_and_give_notifications_a_sender() throws Exception {
-    node.send("ann@example.com", "", "bob@provider.example", MESSAGE);
-    node.send("ann@example.com", "", "signed@example.net", MESSAGE);
-    node.send("ann@provider.example", "", "unknown@example.net", MESSAGE);
+    node.smtp().submit("ann@example.com", "", "bob@provider.example", MESSAGE);
+    node.smtp().submit("ann@example.com", "", "signed@example.net", MESSAGE);
+    node.smtp().submit("ann@provider.example", "", "unknown@example.net", MESSAGE);
 
     assertThat(text(arrivedAt("bob@provider.example"))).doesNotContain("DKIM-Signature");
     assertThat(text(arrivedAt("signed@example.net"))).contains("DKIM-Signature");
@@ -203,14 +204,15 @@ final class ProviderRelayTest {
         List.of("RET=FULL", "RET=HDRS", "RET=FULL SMTPUTF8", "RET=HDRS SMTPUTF8")) {
       for (String message : messages) {
         senders.add(senders.size() + "@old.example");
-        node.send(
-            senders.getLast(),
-            parameters,
-            parameters.contains("UTF8") ? "unknown@b\u00e4r.example" : "unknown@example.net",
-            message);
+        node.smtp()
+            .submit(
+                senders.getLast(),
+                parameters,
+                parameters.contains("UTF8") ? "unknown@b\u00e4r.example" : "unknown@example.net",
+                message);
       }
     }
-    node.send("ann@b\u00fccher.example", "SMTPUTF8", "unknown@example.net", MESSAGE);
+    node.smtp().submit("ann@b\u00fccher.example", "SMTPUTF8", "unknown@example.net", MESSAGE);
     senders.add("ann@xn--bcher-kva.example");
 
     for (String sender : senders) {
@@ -222,7 +224,7 @@ final class ProviderRelayTest {
 
   @Test
   void an_international_domain_needs_no_smtputf8() throws Exception {
-    node.send("ann@example.com", "SMTPUTF8", "bob@b\u00fccher.example", MESSAGE);
+    node.smtp().submit("ann@example.com", "SMTPUTF8", "bob@b\u00fccher.example", MESSAGE);
     assertThat(text(arrivedAt("bob@xn--bcher-kva.example")))
         .contains("for <bob@xn--bcher-kva.example>");
   }
@@ -236,17 +238,17 @@ final class ProviderRelayTest {
                 point.stage() == SessionStage.RCPT && seen.add(point.argument())
                     ? SinkAction.reply("451 4.7.1 Greylisted")
                     : SinkAction.PROCEED);
-    try (RelayNode warming =
-        new RelayNode(
-            directory,
-            "",
-            """
+    try (TestNode warming =
+        TestNode.in(directory)
+            .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
+            .start(
+                """
     delivery: { retry: [1s] }
     zones: { default: { host: 127.0.0.1, port: %d, pool: [{ node: n1, warmup: { start: %s, perDay: [2, 2] } }] } }
     """
-                .formatted(port, LocalDate.now(ZoneOffset.UTC)))) {
+                    .formatted(port, LocalDate.now(ZoneOffset.UTC)))) {
       for (String recipient : List.of("a@warming.example", "b@warming.example")) {
-        warming.send("ann@example.com", "", recipient, MESSAGE);
+        warming.smtp().submit("ann@example.com", "", recipient, MESSAGE);
         arrivedAt(recipient);
       }
     }

@@ -1,8 +1,8 @@
 package io.mailraft.node.feedback;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.api.AdminTokenFiles;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.ResumeRequest;
@@ -10,14 +10,8 @@ import io.mailraft.api.admin.ResumeResponse;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.api.admin.ZoneStatus;
-import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.testkit.FreePorts;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -26,19 +20,14 @@ import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -55,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RefusingReceiverTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String BUSY = "451 4.3.2 System not accepting network messages";
   private static final String LIMITED = "127.0.2.21";
   private static final String BLOCKING = "127.0.2.22";
@@ -64,7 +52,6 @@ class RefusingReceiverTest {
   private static final String WARMING = "127.0.2.25";
   private static final String NEW_ADDRESS = "127.0.2.26";
 
-  private final HttpClient client = HttpClient.newHttpClient();
   private final AtomicBoolean blocks = new AtomicBoolean(true);
   private final AtomicBoolean limits = new AtomicBoolean(true);
   private final AtomicInteger askedAtLimited = new AtomicInteger();
@@ -74,15 +61,10 @@ class RefusingReceiverTest {
   private final AtomicInteger receivedByWarming = new AtomicInteger();
   private final Queue<String> openRecipients = new ConcurrentLinkedQueue<>();
   private List<SmtpSink> sinks = List.of();
-  private LoadedConfig config;
-  private Path directory;
-  private Node node;
-  private AdminClient admin;
-  private String http;
+  private TestNode node;
 
   @BeforeAll
-  void start(@TempDir Path temporary) throws Exception {
-    directory = temporary;
+  void start(@TempDir Path directory) throws Exception {
     sinks =
         List.of(
             sink(LIMITED, receivedByLimited, this::limited),
@@ -102,17 +84,11 @@ class RefusingReceiverTest {
                         : SinkAction.PROCEED),
             sink(WARMING, receivedByWarming, SinkScript.OBEDIENT),
             sink(OPEN, openRecipients));
-    List<Integer> ports = FreePorts.free(4);
-    Path file = directory.resolve("mailraft.yaml");
-    Files.writeString(
-        file,
-        """
-        node: { dataDir: "%s", addresses: [127.0.0.1, %s] }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d" }
-        http: { listen: "127.0.0.1:%d" }
-        admin: { listen: "127.0.0.1:%d" }
-        dns: { servers: ["127.0.0.1:9"] }
+    node =
+        TestNode.in(directory)
+            .node("addresses: [127.0.0.1, %s]".formatted(NEW_ADDRESS))
+            .start(
+                """
         delivery: { retry: [1s] }
         zones:
           limited: { host: %s, port: %d, recipientDomains: [limited.example] }
@@ -132,45 +108,19 @@ class RefusingReceiverTest {
           closed.example:
             automation: [{ when: temporary_system, times: 3, do: change_zone, zone: open }]
         """
-            .formatted(
-                directory.resolve("data"),
-                NEW_ADDRESS,
-                ports.get(0),
-                ports.get(1),
-                ports.get(2),
-                ports.get(3),
-                LIMITED,
-                sinks.get(0).port(),
-                BLOCKING,
-                sinks.get(1).port(),
-                CLOSED,
-                sinks.get(2).port(),
-                WARMING,
-                sinks.get(3).port(),
-                NEW_ADDRESS,
-                LocalDate.ofInstant(InstantSource.system().instant(), ZoneOffset.UTC),
-                OPEN,
-                sinks.get(4).port()));
-    config = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-    startNode();
-    http = "http://127.0.0.1:" + ports.get(2);
-    admin =
-        AdminClient.of(
-            "127.0.0.1",
-            ports.get(3),
-            Optional.of(AdminTokenFiles.inDataDirectory(directory.resolve("data"))));
-  }
-
-  private void startNode() throws Exception {
-    node =
-        new Node(
-            config,
-            Optional.empty(),
-            directory,
-            InstantSource.system(),
-            LoggingSetup.apply(config.config().log()),
-            _ -> {});
-    node.start();
+                    .formatted(
+                        LIMITED,
+                        sinks.get(0).port(),
+                        BLOCKING,
+                        sinks.get(1).port(),
+                        CLOSED,
+                        sinks.get(2).port(),
+                        WARMING,
+                        sinks.get(3).port(),
+                        NEW_ADDRESS,
+                        LocalDate.ofInstant(InstantSource.system().instant(), ZoneOffset.UTC),
+                        OPEN,
+                        sinks.get(4).port()));
   }
 
   private static SmtpSink sink(String address, AtomicInteger count, SinkScript script)
@@ -201,9 +151,7 @@ class RefusingReceiverTest {
 
   @AfterAll
   void stop() throws Exception {
-    admin.close();
     node.close();
-    client.close();
     for (SmtpSink sink : sinks) {
       sink.close();
     }
@@ -211,24 +159,21 @@ class RefusingReceiverTest {
 
   private String send(String to) throws Exception {
     HttpResponse<String> answer =
-        client.send(
-            HttpRequest.newBuilder(URI.create(http + "/v1/messages"))
-                .header("Content-Type", "application/json")
-                .POST(
-                    HttpRequest.BodyPublishers.ofString(
-                        """
+        node.http()
+            .post(
+                "/v1/messages",
+                """
                         {"from": "shop@example.com", "to": "%s", "subject": "Hello", "text": "Hello"}
                         """
-                            .formatted(to)))
-                .build(),
-            HttpResponse.BodyHandlers.ofString());
+                    .formatted(to));
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     return answer.body();
   }
 
   private List<AutomaticAction> actions(String site) {
     try {
-      return admin
+      return node
+          .admin()
           .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), TIMEOUT)
           .getActionsList()
           .stream()
@@ -248,9 +193,10 @@ class RefusingReceiverTest {
 
   /** Returns the events of the cluster about a site, up to the end of the first action. */
   private List<String> events(String site) throws Exception {
-    HttpRequest request = HttpRequest.newBuilder(URI.create(http + "/v1/events?after=0")).build();
+    HttpRequest request = node.http().request("/v1/events?after=0").build();
     List<String> events = new ArrayList<>();
-    HttpResponse<Stream<String>> answer = client.send(request, HttpResponse.BodyHandlers.ofLines());
+    HttpResponse<Stream<String>> answer =
+        node.http().client().send(request, HttpResponse.BodyHandlers.ofLines());
     try (Stream<String> lines = answer.body()) {
       for (String line : (Iterable<String>) lines::iterator) {
         if (line.startsWith("data:") && line.contains("\"site\":\"" + site)) {
@@ -288,21 +234,22 @@ class RefusingReceiverTest {
     AutomaticAction action = awaitAction(BLOCKING);
     assertThat(action.getAction()).isEqualTo("pause_source");
     assertThat(action.getSource()).isEqualTo("127.0.0.1");
-    node.close();
-    startNode();
+    node.stop();
+    node.start();
     assertThat(awaitAction(BLOCKING)).isEqualTo(action);
     blocks.set(false);
     var _ = send("ada@blocking.example");
     Await.until(TIMEOUT, "both messages wait", () -> deferred("blocking") == 2);
     ResumeResponse response =
-        admin.call(
-            ClusterGrpc.getResumeMethod(),
-            ResumeRequest.newBuilder()
-                .setTarget(Target.newBuilder().setSource("127.0.0.1"))
-                .setAuthor("ann")
-                .setReason("they have removed the block")
-                .build(),
-            TIMEOUT);
+        node.admin()
+            .call(
+                ClusterGrpc.getResumeMethod(),
+                ResumeRequest.newBuilder()
+                    .setTarget(Target.newBuilder().setSource("127.0.0.1"))
+                    .setAuthor("ann")
+                    .setReason("they have removed the block")
+                    .build(),
+                TIMEOUT);
     assertThat(response.getChanged()).isTrue();
     assertThat(response.getEndedList()).containsExactly(action);
     Await.until(TIMEOUT, "both messages arrived", () -> receivedByBlocking.get() == 2);
@@ -311,7 +258,8 @@ class RefusingReceiverTest {
 
   private long deferred(String zone) {
     try {
-      return admin
+      return node
+          .admin()
           .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), TIMEOUT)
           .getZonesList()
           .stream()
@@ -333,14 +281,15 @@ class RefusingReceiverTest {
     var _ = send("last@closed.example");
     Await.until(TIMEOUT, "all mail arrived", () -> arrived("closed.example") == 6);
     ResumeResponse response =
-        admin.call(
-            ClusterGrpc.getResumeMethod(),
-            ResumeRequest.newBuilder()
-                .setTarget(Target.newBuilder().setSite(action.getSite()))
-                .setAuthor("ann")
-                .setReason("they accept mail again")
-                .build(),
-            TIMEOUT);
+        node.admin()
+            .call(
+                ClusterGrpc.getResumeMethod(),
+                ResumeRequest.newBuilder()
+                    .setTarget(Target.newBuilder().setSite(action.getSite()))
+                    .setAuthor("ann")
+                    .setReason("they accept mail again")
+                    .build(),
+                TIMEOUT);
     assertThat(response.getEndedList())
         .extracting(AutomaticAction::getSite)
         .containsExactly(action.getSite());

@@ -2,8 +2,7 @@ package io.mailraft.node.feedback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.node.rig.SigningNode;
-import io.mailraft.node.rig.SigningNode.Port;
+import io.mailraft.node.rig.TestNode;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,21 +19,21 @@ class ReportsOnLowDiskTest {
     long roomBytes = Math.min(store.getTotalSpace() / 20, 2L << 30);
     String settings =
         """
+        reportListener: { $LISTEN }
         queue: { minFreeBytes: %d }
         reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
         """
             .formatted(Math.max(1 << 20, store.getUsableSpace() - roomBytes));
-    try (SigningNode node = new SigningNode(directory, settings)) {
+    try (TestNode node = TestNode.in(directory).start(settings)) {
       String header = "From: a@example.net";
-      assertThat(node.send(Port.OPEN, "", "a@example.net", "b@example.org", header).code())
-          .isEqualTo(250);
-      assertThat(node.send(Port.REPORTS, "", "", "postmaster@bounces.example.com", header).code())
+      assertThat(node.smtp().send("a@example.net", "b@example.org", header).code()).isEqualTo(250);
+      assertThat(node.reports().send("", "postmaster@bounces.example.com", header).code())
           .isEqualTo(452);
 
-      String returnPath = node.arrivedAt("b@example.org").mailFrom();
+      String returnPath = node.inbox().awaitTo("b@example.org").mailFrom();
       String large = header + "\r\n\r\n" + "Much text\r\n".repeat(20_000);
-      assertThat(node.send(Port.REPORTS, "", "", returnPath, large).code()).isEqualTo(452);
-      assertThat(node.send(Port.REPORTS, "", "", returnPath, header).code())
+      assertThat(node.reports().send("", returnPath, large).code()).isEqualTo(452);
+      assertThat(node.reports().send("", returnPath, header).code())
           .as("small mail about a known delivery")
           .isEqualTo(250);
     }

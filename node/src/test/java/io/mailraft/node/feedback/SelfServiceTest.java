@@ -1,6 +1,6 @@
 package io.mailraft.node.feedback;
 
-import static io.mailraft.node.rig.RelayNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,8 +9,6 @@ import io.mailraft.api.StandardWebhooks;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
-import io.mailraft.api.admin.ApplyDocumentRequest;
-import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.ListRefusedEventsRequest;
 import io.mailraft.api.admin.ListWebhooksRequest;
 import io.mailraft.api.admin.RefusedEvent;
@@ -21,10 +19,9 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.WebhookInfo;
 import io.mailraft.api.admin.WebhooksGrpc;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.WebhookReceiver;
 import io.mailraft.testkit.WebhookReceiver.Answer;
 import io.mailraft.testkit.cluster.Await;
@@ -55,37 +52,29 @@ class SelfServiceTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String CAMPAIGN = "9f86b50d-0000-4000-8000-000000000001";
 
-  private SmtpSink sink;
   private WebhookReceiver receiver;
-  private RelayNode node;
+  private TestNode node;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    sink =
-        SmtpSink.start(
-            SmtpSink.Options.of(_ -> {})
-                .withScript(
-                    point ->
-                        switch (point.stage() == SessionStage.RCPT ? point.argument() : "") {
-                          case "unknown@example.net" -> SinkAction.reply("550 5.1.1 No such user");
-                          case "spam@example.net" ->
-                              SinkAction.reply("550 5.7.1 Message rejected as spam");
-                          default -> SinkAction.PROCEED;
-                        }));
     receiver = new WebhookReceiver();
     receiver.script(
         request ->
             Answer.of(
                 request.body().contains("poison") && request.path().equals("/strict") ? 422 : 200));
     node =
-        new RelayNode(
-            directory,
-            "auth: { required: false }",
-            """
-    zones: { default: { host: 127.0.0.1, port: %d } }
-    """
-                .formatted(sink.port()));
-    node.secret("signing", StandardWebhooks.newSecret());
+        TestNode.in(directory)
+            .http("auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]")
+            .script(
+                point ->
+                    switch (point.stage() == SessionStage.RCPT ? point.argument() : "") {
+                      case "unknown@example.net" -> SinkAction.reply("550 5.1.1 No such user");
+                      case "spam@example.net" ->
+                          SinkAction.reply("550 5.7.1 Message rejected as spam");
+                      default -> SinkAction.PROCEED;
+                    })
+            .start();
+    node.setSecret("signing", StandardWebhooks.newSecret());
     apply("");
   }
 
@@ -93,31 +82,20 @@ class SelfServiceTest {
   void stop() throws Exception {
     node.close();
     receiver.close();
-    sink.close();
   }
 
   private void apply(String endpoints) throws Exception {
     String document =
         """
-    zones: { default: { host: 127.0.0.1, port: %d } }
     notifications: { default: [] }
     selfService: { maxKeys: 5, maxWebhooks: 3, allowedNetworks: [127.0.0.1/32] }
     webhooks:
       endpoints:
         operator: { url: "%s", secret: signing, headerFields: [X-Operator], accounts: [shop], allowedNetworks: [127.0.0.1/32] }
     """
-                .formatted(sink.port(), receiver.url("/operator"))
+                .formatted(receiver.url("/operator"))
             + endpoints;
-    var _ =
-        node.admin()
-            .call(
-                DocumentsGrpc.getApplyDocumentMethod(),
-                ApplyDocumentRequest.newBuilder()
-                    .setYaml(document)
-                    .setAuthor("test")
-                    .setForce(true)
-                    .build(),
-                TIMEOUT);
+    node.apply(document);
   }
 
   /** Creates an account, and returns a key with its roles. */
@@ -147,7 +125,7 @@ class SelfServiceTest {
   private JsonNode call(String key, int status, String method, String path, String body)
       throws Exception {
     HttpResponse<String> response =
-        node.http(method, path, body.replace('\'', '"'), "Authorization", "Bearer " + key);
+        node.http().withKey(key).send(method, path, body.replace('\'', '"'));
     assertThat(response.statusCode())
         .as("%s %s: %s", method, path, response.body())
         .isEqualTo(status);
@@ -269,10 +247,7 @@ class SelfServiceTest {
     Await.until(
         TIMEOUT,
         "the delivery",
-        () ->
-            node.http("GET", "/v1/messages/" + earlier, "", "Authorization", "Bearer " + key)
-                .body()
-                .contains("delivered"));
+        () -> node.http().withKey(key).get("/v1/messages/" + earlier).body().contains("delivered"));
     for (String fields :
         List.of(
             "'url': 'http://10.0.0.1/'",
@@ -318,7 +293,7 @@ class SelfServiceTest {
       var _ = call(stranger, 404, "GET", foreign + "/refused", "");
       var _ = call(stranger, 404, "DELETE", foreign + "/refused", "");
     }
-    assertThat(node.http("GET", "/v1/webhooks", "").statusCode()).isEqualTo(403);
+    assertThat(node.http().get("/v1/webhooks").statusCode()).isEqualTo(403);
 
     var _ =
         node.admin()
@@ -354,7 +329,7 @@ class SelfServiceTest {
     Await.until(
         TIMEOUT,
         "the event is set aside",
-        () -> node.http("GET", path, "", "Authorization", "Bearer " + key).body().contains(poison));
+        () -> node.http().withKey(key).get(path).body().contains(poison));
 
     assertThat(
             node.admin()
@@ -424,9 +399,7 @@ class SelfServiceTest {
     Await.until(
         TIMEOUT,
         "429",
-        () ->
-            node.http("DELETE", "/v1/keys/none", "", "Authorization", "Bearer " + key).statusCode()
-                == 429);
+        () -> node.http().withKey(key).send("DELETE", "/v1/keys/none", "").statusCode() == 429);
     var _ = call(account("calm"), 404, "DELETE", "/v1/keys/none", "");
   }
 
@@ -475,7 +448,8 @@ class SelfServiceTest {
 
   private double eventsRead() {
     String name = "mailraft_webhook_events_read_total ";
-    return node.http("GET", "/metrics", "")
+    return node.http()
+        .get("/metrics")
         .body()
         .lines()
         .filter(line -> line.startsWith(name))

@@ -1,11 +1,14 @@
 package io.mailraft.node.feedback;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.mailraft.node.rig.Inbox.text;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.Role;
-import io.mailraft.node.rig.SigningNode;
-import io.mailraft.node.rig.SigningNode.Port;
+import io.mailraft.node.rig.DkimSignatures;
+import io.mailraft.node.rig.SmtpSender;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink.Received;
 import io.mailraft.testkit.cluster.Await;
@@ -48,7 +51,8 @@ class UnsubscribeTest {
   private static final String ONE_CLICK = "List-Unsubscribe=One-Click";
 
   private HttpClient client;
-  private SigningNode node;
+  private TestNode node;
+  private DkimSignatures dkim;
   private int port;
 
   @BeforeAll
@@ -56,19 +60,19 @@ class UnsubscribeTest {
     port = FreePorts.free(1).getFirst();
     client = HttpClient.newBuilder().sslContext(createCertificate(directory)).build();
     node =
-        new SigningNode(
-            directory,
-            """
+        TestNode.in(directory)
+            .start(
+                """
         unsubscribeListener:
           listen: "127.0.0.1:%1$d"
           tls: { certificate: %2$s/certificate.pem, key: %2$s/key.pem }
         unsubscribe: { url: "https://unsubscribe.example.com/u/" }
         """
-                .formatted(port, directory));
-    node.keys("example.com");
-    node.set(SigningNode.account("auditor").clearRoles().addRoles(Role.OPERATE));
-    node.set(SigningNode.account("shop"));
-    node.set(SigningNode.account("other"));
+                    .formatted(port, directory));
+    dkim = new DkimSignatures(node, "example.com");
+    node.setAccount(account("auditor").clearRoles().addRoles(Role.OPERATE));
+    node.setAccount(account("shop"));
+    node.setAccount(account("other"));
   }
 
   /** Writes the certificate and the key of the listener, and returns a context that trusts it. */
@@ -104,20 +108,18 @@ class UnsubscribeTest {
   private String send(String account, String list, String to) {
     String field = list.isEmpty() ? "" : ", 'unsubscribeList': '" + list + "'";
     return id(
-        node.http(
-            account,
-            "/v1/messages",
-            "{'from': 'news@example.com', 'to': '%s', 'text': 'Hello'%s}".formatted(to, field)));
+        node.http()
+            .as(account)
+            .post(
+                "/v1/messages",
+                "{'from': 'news@example.com', 'to': '%s', 'text': 'Hello'%s}"
+                    .formatted(to, field)));
   }
 
   private static String id(HttpResponse<String> response) {
     Matcher id = ID.matcher(response.body());
     assertThat(id.find()).as(response.body()).isTrue();
     return id.group(1);
-  }
-
-  private static String text(Received message) {
-    return new String(message.content(), UTF_8);
   }
 
   private static String link(Received message) {
@@ -141,30 +143,34 @@ class UnsubscribeTest {
   }
 
   private void unsubscribe(String account, String recipient) throws Exception {
-    assertThat(status("POST", link(node.arrived(send(account, "news", recipient))), ONE_CLICK))
+    assertThat(
+            status(
+                "POST", link(node.inbox().awaitWith(send(account, "news", recipient))), ONE_CLICK))
         .isEqualTo(200);
   }
 
+  private HttpResponse<String> postCsv(String account, String path, String csv) {
+    return node.http().as(account).send("POST", path, csv, "Content-Type", "text/csv");
+  }
+
   private String events(String id) {
-    return node.http("auditor", "/v1/messages/" + id + "/events", "").body();
+    return node.http().as("auditor").get("/v1/messages/" + id + "/events").body();
   }
 
   private void awaitSuppressed(String id) throws Exception {
     Await.until(
-        SigningNode.TIMEOUT,
-        "a suppressed delivery",
-        () -> events(id).contains("\"category\":\"suppressed\""));
+        TIMEOUT, "a suppressed delivery", () -> events(id).contains("\"category\":\"suppressed\""));
   }
 
   @Test
   void each_recipient_gets_its_own_link_within_a_valid_signature() throws Exception {
     send("shop", "news", "one@example.net, two@example.net");
     List<Received> copies =
-        List.of(node.arrivedAt("one@example.net"), node.arrivedAt("two@example.net"));
+        List.of(node.inbox().awaitTo("one@example.net"), node.inbox().awaitTo("two@example.net"));
     assertThat(link(copies.getFirst())).isNotEqualTo(link(copies.getLast()));
     for (Received copy : copies) {
       assertThat(copy.recipients()).hasSize(1);
-      assertThat(node.signers(copy)).containsExactly("example.com");
+      assertThat(dkim.signers(copy)).containsExactly("example.com");
       assertThat(text(copy)).contains("\r\nList-Unsubscribe-Post: " + ONE_CLICK + "\r\n");
       assertThat(text(copy).replaceAll("\\s", ""))
           .containsPattern("(?i);h=[^;]*list-unsubscribe:[^;]*list-unsubscribe-post");
@@ -174,10 +180,10 @@ class UnsubscribeTest {
   @Test
   void many_clicks_give_one_event_and_stop_only_this_list_of_this_account() throws Exception {
     String id = send("shop", "News", "ada@example.net");
-    String link = link(node.arrived(id));
+    String link = link(node.inbox().awaitWith(id));
     assertThat(request("GET", link, FORM, "").join().body())
         .contains("<form method=\"post\">", "list news");
-    assertThat(node.http("shop", "/v1/suppressions/ada@example.net", "").statusCode())
+    assertThat(node.http().as("shop").get("/v1/suppressions/ada@example.net").statusCode())
         .isEqualTo(404);
 
     List<CompletableFuture<HttpResponse<String>>> clicks =
@@ -187,21 +193,26 @@ class UnsubscribeTest {
     assertThat(events(id))
         .containsOnlyOnce("\"type\":\"unsubscribed\"")
         .contains("\"list\":\"news\"");
-    assertThat(node.http("shop", "/v1/suppressions/ada@example.net", "").body())
+    assertThat(node.http().as("shop").get("/v1/suppressions/ada@example.net").body())
         .contains("\"account\":\"shop\",\"list\":\"news\",\"reason\":\"unsubscribed\"");
-    assertThat(node.http("shop", "/suppressionlist", "").body()).doesNotContain("ada@");
-    assertThat(node.http("other", "/v1/suppressions", "").body()).doesNotContain("ada@");
+    assertThat(node.http().as("shop").get("/suppressionlist").body()).doesNotContain("ada@");
+    assertThat(node.http().as("other").get("/v1/suppressions").body()).doesNotContain("ada@");
 
     awaitSuppressed(send("shop", "news", "ada@example.net"));
-    assertThat(text(node.arrived(send("shop", "", "ada@example.net"))))
+    assertThat(text(node.inbox().awaitWith(send("shop", "", "ada@example.net"))))
         .doesNotContain("List-Unsubscribe");
-    node.arrived(send("shop", "offers", "ada@example.net"));
-    node.arrived(send("other", "news", "ada@example.net"));
+    node.inbox().awaitWith(send("shop", "offers", "ada@example.net"));
+    node.inbox().awaitWith(send("other", "news", "ada@example.net"));
 
-    assertThat(node.delete("shop", "/v1/suppressions/ada@example.net").statusCode()).isEqualTo(404);
-    assertThat(node.delete("shop", "/v1/suppressions/ada@example.net?list=news").statusCode())
+    assertThat(node.http().as("shop").delete("/v1/suppressions/ada@example.net").statusCode())
+        .isEqualTo(404);
+    assertThat(
+            node.http()
+                .as("shop")
+                .delete("/v1/suppressions/ada@example.net?list=news")
+                .statusCode())
         .isEqualTo(200);
-    node.arrived(send("shop", "news", "ada@example.net"));
+    node.inbox().awaitWith(send("shop", "news", "ada@example.net"));
     assertThat(status("POST", link, ONE_CLICK)).isEqualTo(200);
     assertThat(EVENT.matcher(events(id)).results()).hasSize(2);
   }
@@ -212,16 +223,20 @@ class UnsubscribeTest {
     String own = header + "\r\nList-Unsubscribe: <https://example.com/own>";
     assertThat(
             text(
-                node.arrived(
-                    SigningNode.id(
-                        node.send(Port.OPEN, "shop", "news@example.com", "bob@example.net", own)))))
+                node.inbox()
+                    .awaitWith(
+                        SmtpSender.id(
+                            node.smtp()
+                                .as("shop")
+                                .send("news@example.com", "bob@example.net", own)))))
         .containsOnlyOnce("\nList-Unsubscribe")
         .contains("example.com/own");
 
     Received message =
-        node.arrived(
-            SigningNode.id(
-                node.send(Port.OPEN, "shop", "news@example.com", "bob@example.net", header)));
+        node.inbox()
+            .awaitWith(
+                SmtpSender.id(
+                    node.smtp().as("shop").send("news@example.com", "bob@example.net", header)));
     assertThat(text(message)).doesNotContain("X-Mailraft");
     String multipart =
         "--b\r\nContent-Disposition: form-data; name=\"List-Unsubscribe\"\r\n\r\nOne-Click\r\n--b--\r\n";
@@ -231,21 +246,22 @@ class UnsubscribeTest {
                 .statusCode())
         .isEqualTo(200);
     awaitSuppressed(
-        SigningNode.id(node.send(Port.OPEN, "shop", "news@example.com", "bob@example.net", own)));
+        SmtpSender.id(node.smtp().as("shop").send("news@example.com", "bob@example.net", own)));
   }
 
   @Test
   void the_template_of_a_batch_names_the_list() throws Exception {
-    node.http(
-        "shop",
-        "/v1/messages/batch",
-        "{'template': {'from': 'news@example.com', 'text': 'Hello', 'unsubscribeList': 'news'}, 'messages': [{'to': 'batch@example.net'}]}");
-    assertThat(text(node.arrivedAt("batch@example.net"))).containsPattern(LINK);
+    node.http()
+        .as("shop")
+        .post(
+            "/v1/messages/batch",
+            "{'template': {'from': 'news@example.com', 'text': 'Hello', 'unsubscribeList': 'news'}, 'messages': [{'to': 'batch@example.net'}]}");
+    assertThat(text(node.inbox().awaitTo("batch@example.net"))).containsPattern(LINK);
   }
 
   @Test
   void the_listener_serves_nothing_else_and_invalid_requests_change_nothing() throws Exception {
-    String link = link(node.arrived(send("shop", "news", "eve@example.net")));
+    String link = link(node.inbox().awaitWith(send("shop", "news", "eve@example.net")));
     for (String path :
         List.of("/", "/metrics", "/healthz", "/v1/suppressions", "/console/", link + "AAAA")) {
       assertThat(status("GET", path, "")).as(path).isEqualTo(404);
@@ -254,92 +270,101 @@ class UnsubscribeTest {
     assertThat(status("POST", link, "")).isEqualTo(400);
     assertThat(status("POST", link, ONE_CLICK + "&a=" + "b".repeat(5_000))).isEqualTo(413);
     assertThat(status("DELETE", link, "")).isEqualTo(405);
-    assertThat(node.http("shop", "/v1/suppressions/eve@example.net", "").statusCode())
+    assertThat(node.http().as("shop").get("/v1/suppressions/eve@example.net").statusCode())
         .isEqualTo(404);
   }
 
   @Test
   void an_account_that_must_keep_complaints_cannot_change_them_by_any_call() throws Exception {
-    node.set(SigningNode.account("kept").setKeepComplaints(true));
+    node.setAccount(account("kept").setKeepComplaints(true));
     unsubscribe("kept", "kim@example.net");
     assertThat(
-            node.http(
-                    "auditor",
+            node.http()
+                .as("auditor")
+                .post(
                     "/v1/suppressions",
                     "{'address': 'kim@example.net', 'account': 'kept', 'reason': 'complaint'}")
                 .statusCode())
         .isEqualTo(200);
-    String before = node.http("kept", "/v1/suppressions.csv", "").body();
+    String before = node.http().as("kept").get("/v1/suppressions.csv").body();
     assertThat(before).contains(",kept,complaint,", ",kept,unsubscribed,", ",news\n");
 
     assertThat(
             List.of(
-                node.delete("kept", "/v1/suppressions/kim@example.net"),
-                node.delete("kept", "/v1/suppressions/KIM@example.net?list=NEWS"),
-                node.delete("kept", "/suppressionlist?id=kim@example.net"),
-                node.http("kept", "/suppressionlist", "{'address': 'kim@example.net'}"),
-                node.http(
-                    "kept",
-                    "/v1/suppressions",
-                    "{'address': 'kim@example.net', 'list': 'news', 'until': '2020-01-01'}")))
+                node.http().as("kept").delete("/v1/suppressions/kim@example.net"),
+                node.http().as("kept").delete("/v1/suppressions/KIM@example.net?list=NEWS"),
+                node.http().as("kept").delete("/suppressionlist?id=kim@example.net"),
+                node.http().as("kept").post("/suppressionlist", "{'address': 'kim@example.net'}"),
+                node.http()
+                    .as("kept")
+                    .post(
+                        "/v1/suppressions",
+                        "{'address': 'kim@example.net', 'list': 'news', 'until': '2020-01-01'}")))
         .allSatisfy(
             response -> assertThat(response.statusCode()).as(response.body()).isEqualTo(403));
     for (String path : List.of("/v1/suppressions.csv", "/v1/suppressions/remove")) {
-      assertThat(node.postCsv("kept", path, before).body()).contains("\"skipped\":2");
+      assertThat(postCsv("kept", path, before).body()).contains("\"skipped\":2");
     }
-    assertThat(node.http("kept", "/v1/suppressions.csv", "").body()).isEqualTo(before);
+    assertThat(node.http().as("kept").get("/v1/suppressions.csv").body()).isEqualTo(before);
 
-    assertThat(node.postCsv("kept", "/v1/suppressions.csv", "own@example.net").body())
+    assertThat(postCsv("kept", "/v1/suppressions.csv", "own@example.net").body())
         .contains("\"added\":1");
-    assertThat(node.delete("kept", "/v1/suppressions/own@example.net").statusCode()).isEqualTo(200);
-    assertThat(node.postCsv("auditor", "/v1/suppressions/remove", before).body())
+    assertThat(node.http().as("kept").delete("/v1/suppressions/own@example.net").statusCode())
+        .isEqualTo(200);
+    assertThat(postCsv("auditor", "/v1/suppressions/remove", before).body())
         .contains("\"removed\":2");
   }
 
   @Test
   void a_later_account_with_the_same_name_inherits_nothing() throws Exception {
-    node.set(SigningNode.account("reused"));
+    node.setAccount(account("reused"));
     unsubscribe("reused", "lea@example.net");
-    node.remove("reused");
-    node.set(SigningNode.account("reused"));
-    assertThat(node.http("reused", "/v1/suppressions", "").body()).doesNotContain("lea@");
-    node.arrived(send("reused", "news", "lea@example.net"));
+    node.removeAccount("reused");
+    node.setAccount(account("reused"));
+    assertThat(node.http().as("reused").get("/v1/suppressions").body()).doesNotContain("lea@");
+    node.inbox().awaitWith(send("reused", "news", "lea@example.net"));
 
     Matcher old =
-        OLD_ACCOUNT.matcher(node.http("auditor", "/v1/suppressions/lea@example.net", "").body());
+        OLD_ACCOUNT.matcher(
+            node.http().as("auditor").get("/v1/suppressions/lea@example.net").body());
     assertThat(old.find()).isTrue();
     String path = "/v1/suppressions/lea@example.net?list=news&account=" + old.group(1);
-    assertThat(node.delete("reused", path).statusCode()).isEqualTo(403);
-    assertThat(node.delete("auditor", path).statusCode()).isEqualTo(200);
+    assertThat(node.http().as("reused").delete(path).statusCode()).isEqualTo(403);
+    assertThat(node.http().as("auditor").delete(path).statusCode()).isEqualTo(200);
   }
 
   @Test
   void mail_of_a_list_waits_while_the_url_is_missing() throws Exception {
     String id =
         id(
-            node.http(
-                "shop",
-                "/v1/messages",
-                "{'from': 'news@example.com', 'to': 'late@example.net', 'text': 'Hello', 'unsubscribeList': 'news', 'sendAt': '1h'}"));
-    String link = link(node.arrived(send("shop", "news", "early@example.net")));
+            node.http()
+                .as("shop")
+                .post(
+                    "/v1/messages",
+                    "{'from': 'news@example.com', 'to': 'late@example.net', 'text': 'Hello', 'unsubscribeList': 'news', 'sendAt': '1h'}"));
+    String link = link(node.inbox().awaitWith(send("shop", "news", "early@example.net")));
     String document = node.document();
     node.apply(document.replaceAll("(?m)^unsubscribe:.*\\n( .*\\n)*", ""));
     try {
       assertThat(
-              node.http(
-                      "shop",
+              node.http()
+                  .as("shop")
+                  .post(
                       "/v1/messages",
                       "{'from': 'news@example.com', 'to': 'late@example.net', 'text': 'Hello', 'unsubscribeList': 'news'}")
                   .body())
           .contains("unsubscribe.url");
-      assertThat(node.patch("shop", "/v1/messages/" + id, "{\"sendAt\": \"1s\"}").statusCode())
+      assertThat(
+              node.http()
+                  .as("shop")
+                  .send("PATCH", "/v1/messages/" + id, "{\"sendAt\": \"1s\"}")
+                  .statusCode())
           .isEqualTo(200);
-      Await.until(
-          SigningNode.TIMEOUT, "a deferral", () -> events(id).contains("No link to unsubscribe"));
+      Await.until(TIMEOUT, "a deferral", () -> events(id).contains("No link to unsubscribe"));
       assertThat(status("POST", link, ONE_CLICK)).isEqualTo(200);
     } finally {
       node.apply(document);
     }
-    assertThat(text(node.arrived(id))).containsPattern(LINK);
+    assertThat(text(node.inbox().awaitWith(id))).containsPattern(LINK);
   }
 }

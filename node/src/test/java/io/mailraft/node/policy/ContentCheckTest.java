@@ -5,15 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.node.rig.BrokenRspamd;
-import io.mailraft.node.rig.CheckedNode;
 import io.mailraft.node.rig.OpenDkim;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.policy.milter.TestMilter;
 import io.mailraft.testkit.DkimVerifier;
 import io.mailraft.testkit.SmtpSink.Received;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -46,7 +45,8 @@ class ContentCheckTest {
   private TestMilter example;
   private OpenDkim openDkim;
   private BrokenRspamd rspamd;
-  private CheckedNode node;
+  private TestNode node;
+  private SampleMail mail;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
@@ -59,12 +59,17 @@ class ContentCheckTest {
     String document = Files.readString(EXAMPLE.resolve("cluster.yaml"));
     assertThat(document).contains("milter: 127.0.0.1:8895");
     node =
-        new CheckedNode(
-            directory,
-            document
-                    .substring(document.indexOf("hooks:"))
-                    .replace("8895", String.valueOf(port(example)))
-                + """
+        TestNode.in(directory)
+            .node("addresses: [127.0.0.1]")
+            .smtp("name: first")
+            .smtp("name: second")
+            .smtp("name: third")
+            .start(
+                "zones: { default: { $SINK }, other: { $SINK, recipientDomains: [other.example] } }\n"
+                    + document
+                        .substring(document.indexOf("hooks:"))
+                        .replace("8895", String.valueOf(port(example)))
+                    + """
                     gone: { milter: "127.0.0.1:1", dryRun: true }
                     tried: { milter: "127.0.0.1:%1$d", dryRun: true }
                     scripted: { milter: "127.0.0.1:%1$d", maxSize: 1MiB }
@@ -74,7 +79,8 @@ class ContentCheckTest {
                     ignored: { milter: "127.0.0.1:1", onError: continue }
                     elsewhere: { milter: "127.0.0.1:1", zones: other }
                 """
-                    .formatted(port(milter), openDkim.port(), rspamd.port()));
+                        .formatted(port(milter), openDkim.port(), rspamd.port()));
+    mail = new SampleMail(node);
   }
 
   private static int port(TestMilter of) {
@@ -84,17 +90,20 @@ class ContentCheckTest {
   @AfterAll
   void stop() throws Exception {
     end.countDown();
-    for (AutoCloseable part : Arrays.asList(node, rspamd, openDkim, example, milter)) {
-      if (part != null) {
-        part.close();
+    try (var _ = milter;
+        var _ = example;
+        var _ = openDkim;
+        var _ = rspamd) {
+      if (node != null) {
+        node.close();
       }
     }
   }
 
   @Test
   void a_message_without_findings_arrives_with_the_signature_of_a_milter() throws Exception {
-    assertThat(node.send()).startsWith("250 ");
-    Received received = node.received();
+    assertThat(mail.send()).startsWith("250 ");
+    Received received = mail.received();
     assertThat(received.recipients()).containsExactly("bob@example.net", "eve@example.net");
     assertThat(DkimVerifier.errors(openDkim.records(), List.of(received.content()))).isEmpty();
   }
@@ -106,13 +115,13 @@ class ContentCheckTest {
     "reply 554 5.7.9 Contains a virus,554 5.7.9 Contains a virus"
   })
   void a_milter_refuses_a_message(String order, String reply) throws Exception {
-    assertThat(node.send("X-Do: " + order)).isEqualTo(reply);
+    assertThat(mail.send("X-Do: " + order)).isEqualTo(reply);
   }
 
   @Test
   void a_milter_changes_a_message() throws Exception {
     assertThat(
-            node.send(
+            mail.send(
                 "X-Do: add X-Last=1",
                 "X-Do: insert 0=X-First=1",
                 "X-Do: change 1=Subject=Grüße",
@@ -122,7 +131,7 @@ class ContentCheckTest {
                 "X-Do: remove <eve@example.net>",
                 "X-Do: body 1"))
         .startsWith("250 ");
-    Received received = node.received();
+    Received received = mail.received();
     assertThat(received.mailFrom()).isEqualTo("new@example.com");
     assertThat(received.recipients()).containsExactly("bob@example.net", "more@example.net");
     String content = new String(received.content(), UTF_8);
@@ -136,44 +145,44 @@ class ContentCheckTest {
   @Test
   void a_milter_changes_the_spelling_of_recipients() throws Exception {
     assertThat(
-            node.send(
+            mail.send(
                 "X-Do: recipient <bob@EXAMPLE.net>",
                 "X-Do: remove <bob@example.net>",
                 "X-Do: recipient <eve@EXAMPLE.net>",
                 "X-Do: remove <eve@example.net>"))
         .startsWith("250 ");
-    assertThat(node.received().recipients())
+    assertThat(mail.received().recipients())
         .containsExactlyInAnyOrder("bob@EXAMPLE.net", "eve@EXAMPLE.net");
   }
 
   @Test
   void a_message_is_held_or_discarded() throws Exception {
-    assertThat(node.events(node.send("X-Do: quarantine odd attachment")))
+    assertThat(mail.events(mail.send("X-Do: quarantine odd attachment")))
         .contains("\"held\"", "hook scripted: quarantine: odd attachment");
-    assertThat(node.events(node.send("X-Do: discard")))
+    assertThat(mail.events(mail.send("X-Do: discard")))
         .contains("\"cancelled\"", "hook scripted: discard");
     assertThat(
-            node.events(
-                node.send("X-Do: remove <bob@example.net>", "X-Do: remove <eve@example.net>")))
+            mail.events(
+                mail.send("X-Do: remove <bob@example.net>", "X-Do: remove <eve@example.net>")))
         .contains("\"cancelled\"", "hook scripted: no recipients left");
   }
 
   @Test
   void mail_is_deferred_while_the_milter_is_down() throws Exception {
-    assertThat(node.sendTo(3, "bob@example.net")).containsExactly(UNAVAILABLE);
+    assertThat(mail.sendTo(node.smtp("third"), "bob@example.net")).containsExactly(UNAVAILABLE);
   }
 
   @Test
   void a_milter_refuses_recipients_and_the_others_get_the_message() throws Exception {
     List<String> replies =
-        node.sendTo(1, "bob@example.net", "unknown@example.net", "tempfail@example.net");
+        mail.sendTo(node.smtp(), "bob@example.net", "unknown@example.net", "tempfail@example.net");
     assertThat(replies.getFirst()).startsWith("250 ");
     assertThat(replies.subList(1, 3))
         .containsExactly(
             "550 5.1.1 <unknown@example.net>: No such user",
             "451 4.7.1 <tempfail@example.net>: Recipient refused");
-    assertThat(node.received().recipients()).containsExactly("bob@example.net");
-    assertThat(node.get("/metrics"))
+    assertThat(mail.received().recipients()).containsExactly("bob@example.net");
+    assertThat(node.http().get("/metrics").body())
         .contains(
             "mailraft_content_checks_total{check=\"scripted\",result=\"recipient_refused\"} 2.0")
         .doesNotContain("{check=\"dkim\",result=\"recipient_refused\"} 1");
@@ -181,10 +190,10 @@ class ContentCheckTest {
 
   @Test
   void a_large_message_is_not_checked() throws Exception {
-    assertThat(node.send(1, "0123456789abcd\r\n".repeat(70_000), "X-Do: reject"))
+    assertThat(mail.send(node.smtp(), "0123456789abcd\r\n".repeat(70_000), "X-Do: reject"))
         .startsWith("250 ");
-    assertThat(node.received().bytes()).isGreaterThan(1 << 20);
-    assertThat(node.get("/metrics"))
+    assertThat(mail.received().bytes()).isGreaterThan(1 << 20);
+    assertThat(node.http().get("/metrics").body())
         .contains("mailraft_content_checks_total{check=\"scripted\",result=\"too_large\"} 1.0");
   }
 
@@ -201,7 +210,7 @@ class ContentCheckTest {
       })
   void mail_is_deferred_after_an_invalid_reply(String body) throws Exception {
     rspamd.answer(200, body);
-    assertThat(node.send(2, "Text\r\n")).isEqualTo(UNAVAILABLE);
+    assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
   }
 
   @ParameterizedTest
@@ -217,26 +226,26 @@ class ContentCheckTest {
           senders.add(exchange.getRequestHeaders().getFirst("From"));
           BrokenRspamd.answerOf(200, ACCEPT).send(exchange);
         });
-    assertThat(node.send(2, sender, "Text\r\n", List.of())).startsWith("250 ");
+    assertThat(mail.send(node.smtp("second"), sender, "Text\r\n", List.of())).startsWith("250 ");
     assertThat(senders).containsExactly(header);
   }
 
   @Test
   void mail_is_deferred_after_an_error() throws Exception {
     rspamd.answer(500, ACCEPT);
-    assertThat(node.send(2, "Text\r\n")).isEqualTo(UNAVAILABLE);
+    assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
     rspamd.answer(
         exchange -> {
           exchange.sendResponseHeaders(200, 1000);
           exchange.getResponseBody().write('{');
         });
-    assertThat(node.send(2, "Text\r\n")).isEqualTo(UNAVAILABLE);
+    assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
   }
 
   @Test
   void mail_is_deferred_if_the_reply_is_too_large() throws Exception {
     rspamd.answer(200, "{\"action\": \"no action\", \"x\": \"" + "a".repeat(5 << 20) + "\"}");
-    assertThat(node.send(2, "Text\r\n")).isEqualTo(UNAVAILABLE);
+    assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
   }
 
   @Test
@@ -250,22 +259,22 @@ class ContentCheckTest {
             Thread.currentThread().interrupt();
           }
         });
-    assertThat(node.send(2, "Text\r\n")).isEqualTo(UNAVAILABLE);
+    assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
     rspamd.answer(200, ACCEPT);
-    assertThat(node.send(2, "Text\r\n")).startsWith("250 ");
+    assertThat(mail.send(node.smtp("second"), "Text\r\n")).startsWith("250 ");
   }
 
   @Test
   void the_example_holds_messages_with_card_numbers() throws Exception {
-    assertThat(node.events(node.send(1, "Call 0800 4111 1111 1111 1112\r\n")))
+    assertThat(mail.events(mail.send(node.smtp(), "Call 0800 4111 1111 1111 1112\r\n")))
         .doesNotContain("held");
-    assertThat(node.content()).contains("Call 0800");
-    assertThat(node.events(node.send(1, "My card: 4111 1111 1111 1111\r\n")))
+    assertThat(mail.content()).contains("Call 0800");
+    assertThat(mail.events(mail.send(node.smtp(), "My card: 4111 1111 1111 1111\r\n")))
         .contains("hook card-numbers: quarantine: contains a card number");
     assertThat(
-            node.events(
-                node.send(
-                    1,
+            mail.events(
+                mail.send(
+                    node.smtp(),
                     "TXkgY2FyZDogNDExMS0xMTExLTExMTEtMTExMQ==\r\n",
                     "MIME-Version: 1.0",
                     "Content-Type: text/plain",

@@ -1,11 +1,12 @@
 package io.mailraft.node.policy;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.DkimVerifier;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -47,11 +48,11 @@ final class ContentPropertyTest {
             SmtpSink.start(
                 options.withScript(
                     SinkScript.at(SessionStage.EHLO, SinkAction.reply("250 host"))));
-        RelayNode node =
-            new RelayNode(
-                directory,
-                "",
-                """
+        TestNode node =
+            TestNode.in(directory)
+                .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
+                .start(
+                    """
       zones:
         default: { host: 127.0.0.1, port: %d }
         old: { host: 127.0.0.1, port: %d, recipientDomains: [7.example] }
@@ -60,18 +61,18 @@ final class ContentPropertyTest {
         headers:
           - { remove: [X-Remove], add: { X-Added: "Gr\u00fc\u00dfe" }, set: { Subject: "[K\u00f6ln] {value}" } }
       """
-                    .formatted(modern.port(), old.port()))) {
-      String record = node.key("example.com", "2026", KEY);
+                        .formatted(modern.port(), old.port()))) {
+      String record = node.addDkimKey("example.com", "2026", KEY);
       assertThat(record).endsWith("p=11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=");
       for (int i = 0; i < MESSAGES; i++) {
         String content = Files.readString(directory.resolve(i + ".eml"), ISO_8859_1);
-        node.send("ann@example.com", "", i + "@7.example", content);
-        String id = node.send("ann@example.com", "", i + "@8.example", content);
+        node.smtp().submit("ann@example.com", "", i + "@7.example", content);
+        String id = node.smtp().submit("ann@example.com", "", i + "@8.example", content);
         Files.writeString(
             directory.resolve(i + ".json"),
-            node.http("GET", "/v1/messages/" + id + "/events", "").body());
+            node.http().get("/v1/messages/" + id + "/events").body());
       }
-      Await.until(RelayNode.TIMEOUT, "all messages", () -> arrived.size() == 2 * MESSAGES);
+      Await.until(TIMEOUT, "all messages", () -> arrived.size() == 2 * MESSAGES);
       for (Map.Entry<String, byte[]> each : arrived.entrySet()) {
         Files.write(
             directory.resolve(each.getKey().replace('@', '.').replace("example", "eml")),

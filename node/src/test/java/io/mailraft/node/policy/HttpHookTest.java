@@ -1,16 +1,16 @@
 package io.mailraft.node.policy;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.mailraft.node.rig.HookedNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Applications that decide about mail by HTTP, and scripts, in a real node. */
 @Tag("slow")
 final class HttpHookTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String TO = "ada@example.net";
+  private static final String ZONES = "zones: { default: { $SINK }, bulk: { $SINK } }\n";
 
   @TempDir private Path directory;
   private HttpServer server;
@@ -67,6 +68,10 @@ final class HttpHookTest {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/policy";
   }
 
+  private TestNode startNode(String hooks) throws Exception {
+    return TestNode.in(directory).smtp("name: first").smtp("name: second").start(ZONES + hooks);
+  }
+
   @Test
   void an_application_decides_with_json() throws Exception {
     answers.put("recipient", "{\"action\": \"refuse\", \"code\": 550, \"text\": \"Not here\"}");
@@ -79,28 +84,32 @@ final class HttpHookTest {
     answers.put("auth", "{\"account\": \"tenant7\"}");
     String hooks =
         "hooks: { http: { shop: { url: \"%s\", events: [auth, headers] } } }\n".formatted(url());
-    try (HookedNode node = new HookedNode(directory, hooks)) {
-      try (SmtpClientSession session = node.connect(0)) {
+    try (TestNode node = startNode(hooks)) {
+      try (SmtpClientSession session = node.smtp().connect()) {
         String login =
             Base64.getEncoder().encodeToString("\0ann\0secret".getBytes(StandardCharsets.UTF_8));
         assertThat(session.command("AUTH PLAIN " + login).code()).isEqualTo(235);
       }
       assertThat(requests.getFirst()).contains("\"user\":\"ann\"", "\"password\":\"secret\"");
-      assertThat(node.send(0, "ann@example.com", "Subject: one").code()).isEqualTo(250);
-      Await.until(TIMEOUT, "the message", () -> node.arrived("X-Tenant: seven").size() == 1);
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: one").code()).isEqualTo(250);
+      Await.until(
+          TIMEOUT, "the message", () -> node.inbox().textsWith("X-Tenant: seven").size() == 1);
       assertThat(requests.getLast()).contains("{\"name\":\"Subject\",\"value\":\"one\"}");
 
       answers.put("headers", "500");
-      assertThat(node.send(0, "ann@example.com", "Subject: two").code()).isEqualTo(451);
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: two").code()).isEqualTo(451);
       answers.put("headers", "{\"acton\": \"refuse\"}");
-      assertThat(node.send(0, "ann@example.com", "Subject: two").code()).isEqualTo(451);
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: two").code()).isEqualTo(451);
 
       node.apply(
-          "hooks: { http: { shop: { url: \"%s\", events: [recipient] } } }\n".formatted(url()));
-      Await.until(TIMEOUT, "the new document", () -> !node.accepts("three"));
-      assertThat(node.send(0, "ann@example.com", "Subject: three").text()).contains("Not here");
+          ZONES
+              + "hooks: { http: { shop: { url: \"%s\", events: [recipient] } } }\n"
+                  .formatted(url()));
+      Await.until(TIMEOUT, "the new document", () -> !node.smtp().accepts("three"));
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: three").text())
+          .contains("Not here");
       answers.put("recipient", "{\"addHeaders\": {\"X-Tenant\": \"seven\"}}");
-      assertThat(node.send(0, "ann@example.com", "Subject: four").code())
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: four").code())
           .as("a change that would be lost")
           .isEqualTo(451);
     }
@@ -114,11 +123,12 @@ final class HttpHookTest {
         hooks: { http: { old: { url: "%s", format: zonemta, events: [sender], onError: continue } } }
         """
             .formatted(url());
-    try (HookedNode node = new HookedNode(directory, hooks)) {
-      assertThat(node.send(0, "ann@example.com", "Subject: one").toString()).contains("no credit");
+    try (TestNode node = startNode(hooks)) {
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: one").toString())
+          .contains("no credit");
       assertThat(requests.getFirst()).contains("from=ann%40example.com", "transtype=ESMTP");
       answers.put("other", "503");
-      assertThat(node.send(0, "ann@example.com", "Subject: two").code()).isEqualTo(250);
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: two").code()).isEqualTo(250);
     }
   }
 
@@ -135,11 +145,13 @@ final class HttpHookTest {
                   message.addHeader('X-Seen', `${message.recipients.length} by ${message.client.listener}`);
                 }
         """;
-    try (HookedNode node = new HookedNode(directory, hooks)) {
-      assertThat(node.send(0, "ann@example.com", "Subject: one", "X-Block: 1").toString())
+    try (TestNode node = startNode(hooks)) {
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: one", "X-Block: 1").toString())
           .contains("5.7.1 Blocked");
-      assertThat(node.send(1, "ann@example.com", "Subject: one").code()).isEqualTo(250);
-      Await.until(TIMEOUT, "the message", () -> !node.arrived("X-Seen: 1 by second").isEmpty());
+      assertThat(node.smtp("second").send("ann@example.com", TO, "Subject: one").code())
+          .isEqualTo(250);
+      Await.until(
+          TIMEOUT, "the message", () -> !node.inbox().textsWith("X-Seen: 1 by second").isEmpty());
     }
   }
 }

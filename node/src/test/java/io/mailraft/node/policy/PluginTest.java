@@ -1,20 +1,16 @@
 package io.mailraft.node.policy;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.node.rig.HookedNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -31,13 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Plugins from jars in a real node. */
 @Tag("slow")
 final class PluginTest {
+  private static final String TO = "ada@example.net";
+  private static final String ZONES = "zones: { default: { $SINK }, bulk: { $SINK } }\n";
   private static final List<String> TASKS =
       List.of(
           "nothing", "throw", "error", "recurse", "null", "hang", "invalid", "threads", "late",
           "spin");
   private static final int CLIENTS = 6;
   private static final int MESSAGES = 20;
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern HELD =
       Pattern.compile("mailraft_queue_deliveries\\{.*held.*zone=\"default\".*\\} 1.0");
 
@@ -45,6 +42,10 @@ final class PluginTest {
 
   private static Path source(String name) throws Exception {
     return Path.of(PluginTest.class.getResource("plugins/" + name + ".java").toURI());
+  }
+
+  private TestNode startNode(String hooks) throws Exception {
+    return TestNode.in(directory).smtp("name: first").smtp("name: second").start(ZONES + hooks);
   }
 
   @Test
@@ -57,7 +58,7 @@ final class PluginTest {
     Set<String> accepted = ConcurrentHashMap.newKeySet();
     Set<String> refused = ConcurrentHashMap.newKeySet();
     AtomicInteger running = new AtomicInteger(CLIENTS);
-    try (HookedNode node = new HookedNode(directory, hooks);
+    try (TestNode node = startNode(hooks);
         ExecutorService clients = Executors.newCachedThreadPool()) {
       List<Future<?>> load = new ArrayList<>();
       for (int i = 0; i < CLIENTS; i++) {
@@ -69,7 +70,8 @@ final class PluginTest {
                     String task = TASKS.get((number + j) % TASKS.size());
                     String mark = "<m" + number + "-" + j + ">";
                     SmtpClientSession.Reply reply =
-                        node.send(0, "ann@example.com", "Subject: " + mark, "X-Do: " + task);
+                        node.smtp()
+                            .send("ann@example.com", TO, "Subject: " + mark, "X-Do: " + task);
                     assertThat(reply.code()).as(reply.text()).isIn(250, 451);
                     (reply.code() == 250 ? accepted : refused).add(mark);
                   }
@@ -80,7 +82,8 @@ final class PluginTest {
       int others = 0;
       while (running.get() > 0 && load.stream().noneMatch(Future::isDone)) {
         String mark = "<other-" + others + ">";
-        assertThat(node.send(1, "bob@example.com", "Subject: " + mark).code()).isEqualTo(250);
+        assertThat(node.smtp("second").send("bob@example.com", TO, "Subject: " + mark).code())
+            .isEqualTo(250);
         accepted.add(mark);
         others++;
       }
@@ -89,33 +92,34 @@ final class PluginTest {
       }
       assertThat(others).isPositive();
       assertThat(refused).isNotEmpty();
-      String metrics = get(node.http() + "/metrics");
+      String metrics = node.http().get("/metrics").body();
       assertThat(metrics).contains("hook=\"misbehaving\",result=\"timeout\"");
 
-      node.apply("");
-      Await.until(TIMEOUT, "mail without the plugin", () -> node.accepts("<last>"));
+      node.apply(ZONES);
+      Await.until(TIMEOUT, "mail without the plugin", () -> node.smtp().accepts("<last>"));
       accepted.add("<last>");
-      Await.until(TIMEOUT, "all messages", () -> node.arrived.size() >= accepted.size());
+      Await.until(TIMEOUT, "all messages", () -> node.inbox().texts().size() >= accepted.size());
       for (String mark : accepted) {
-        assertThat(node.arrived(mark)).as(mark).hasSize(1);
+        assertThat(node.inbox().textsWith(mark)).as(mark).hasSize(1);
       }
-      assertThat(node.arrived).noneMatch(content -> content.contains("late\r\n"));
-      assertThat(node.arrived).noneMatch(content -> content.contains("X-Injected"));
-      assertThat(node.arrived).noneMatch(content -> refused.stream().anyMatch(content::contains));
+      assertThat(node.inbox().texts()).noneMatch(content -> content.contains("late\r\n"));
+      assertThat(node.inbox().texts()).noneMatch(content -> content.contains("X-Injected"));
+      assertThat(node.inbox().texts())
+          .noneMatch(content -> refused.stream().anyMatch(content::contains));
     }
   }
 
   @Test
   void a_node_without_a_required_plugin_is_not_ready_until_it_is_installed() throws Exception {
     String hooks = "hooks: { plugins: { misbehaving: {} } }\n";
-    try (HookedNode node = new HookedNode(directory, hooks)) {
-      assertThat(get(node.http() + "/readyz")).contains("misbehaving.jar");
-      assertThat(node.send(0, "ann@example.com", "Subject: x").code()).isEqualTo(451);
+    try (TestNode node = startNode(hooks)) {
+      assertThat(node.http().get("/readyz").body()).contains("misbehaving.jar");
+      assertThat(node.smtp().send("ann@example.com", TO, "Subject: x").code()).isEqualTo(451);
       PluginJar.build(source("Misbehaving"), directory.resolve("plugins/new.jar"));
       Files.move(
           directory.resolve("plugins/new.jar"), directory.resolve("plugins/misbehaving.jar"));
-      Await.until(TIMEOUT, "the new plugin", () -> node.accepts("x"));
-      assertThat(get(node.http() + "/readyz")).doesNotContain("misbehaving");
+      Await.until(TIMEOUT, "the new plugin", () -> node.smtp().accepts("x"));
+      assertThat(node.http().get("/readyz").body()).doesNotContain("misbehaving");
     }
   }
 
@@ -129,8 +133,8 @@ final class PluginTest {
         List.of("ada", "bob", "bounce", "later", "hold", "discard", "zone").stream()
             .map(name -> name + "@example.net")
             .toList();
-    try (HookedNode node = new HookedNode(directory, hooks)) {
-      try (SmtpClientSession session = node.connect(0)) {
+    try (TestNode node = startNode(hooks)) {
+      try (SmtpClientSession session = node.smtp().connect()) {
         session.command("MAIL FROM:<ann@example.com>");
         for (String recipient : recipients) {
           assertThat(session.command("RCPT TO:<" + recipient + ">").code()).isEqualTo(250);
@@ -139,9 +143,10 @@ final class PluginTest {
         session.writeLine("Subject: one");
         assertThat(session.command("\r\nbody\r\n.").code()).isEqualTo(250);
       }
-      Await.until(TIMEOUT, "three copies", () -> node.arrived("Subject: one").size() == 3);
+      Await.until(
+          TIMEOUT, "three copies", () -> node.inbox().textsWith("Subject: one").size() == 3);
       for (String name : List.of("ada", "bob", "zone")) {
-        assertThat(node.arrived("X-For: " + name + "@example.net")).hasSize(1);
+        assertThat(node.inbox().textsWith("X-For: " + name + "@example.net")).hasSize(1);
       }
       Await.until(TIMEOUT, "five outcomes", () -> lines(file).size() >= 5);
       assertThat(lines(file))
@@ -155,12 +160,8 @@ final class PluginTest {
     }
   }
 
-  private static boolean hasHeldDelivery(HookedNode node) {
-    try {
-      return HELD.matcher(get(node.http() + "/metrics")).find();
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
-    }
+  private static boolean hasHeldDelivery(TestNode node) {
+    return HELD.matcher(node.http().get("/metrics").body()).find();
   }
 
   private static List<String> lines(Path file) {
@@ -168,15 +169,6 @@ final class PluginTest {
       return Files.exists(file) ? Files.readAllLines(file) : List.of();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  private static String get(String url) throws Exception {
-    try (HttpClient client = HttpClient.newHttpClient()) {
-      return client
-          .send(
-              HttpRequest.newBuilder(URI.create(url)).build(), HttpResponse.BodyHandlers.ofString())
-          .body();
     }
   }
 }

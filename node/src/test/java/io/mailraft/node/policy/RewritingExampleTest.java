@@ -1,35 +1,24 @@
 package io.mailraft.node.policy;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
-import io.mailraft.api.AdminTokenFiles;
 import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.RewrittenAddress;
 import io.mailraft.api.admin.RewrittenRecipient;
 import io.mailraft.api.admin.TestRewritingRequest;
 import io.mailraft.api.admin.TestRewritingResponse;
-import io.mailraft.api.client.AdminClient;
-import io.mailraft.config.ConfigLoader;
-import io.mailraft.config.ConfigSources;
-import io.mailraft.config.LoadedConfig;
-import io.mailraft.node.Node;
-import io.mailraft.node.log.LoggingSetup;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink.Received;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RewritingExampleTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String CRON =
       """
       From: root (Cron Daemon)
@@ -52,68 +40,26 @@ final class RewritingExampleTest {
       Done
       """;
 
-  private final List<Received> sent = new CopyOnWriteArrayList<>();
-  private List<Integer> ports = List.of();
   private String example;
-  private SmtpSink sink;
-  private Node node;
-  private AdminClient admin;
+  private TestNode node;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    ports = FreePorts.free(4);
     example =
         Files.readString(
             Path.of(System.getProperty("mailraft.root", ".."))
                 .resolve("ops/examples/rewriting/cluster.yaml"));
-    sink = SmtpSink.start(SmtpSink.Options.of(sent::add));
-    Path file = directory.resolve("mailraft.yaml");
-    Files.writeString(
-        file,
-        """
-        node: { dataDir: "%s" }
-        cluster: { peers: { n1: "127.0.0.1:%d" } }
-        smtp: { listen: "127.0.0.1:%d" }
-        http: { listen: "127.0.0.1:%d" }
-        admin: { listen: "127.0.0.1:%d" }
-        dns: { servers: ["127.0.0.1:9"] }
-        """
-                .formatted(
-                    directory.resolve("data"),
-                    ports.get(0),
-                    ports.get(1),
-                    ports.get(2),
-                    ports.get(3))
-            + example.replace(
-                "default: {}", "default: { host: 127.0.0.1, port: " + sink.port() + " }"));
-    LoadedConfig config = ConfigLoader.load(ConfigSources.of(Optional.of(file)));
-    node =
-        new Node(
-            config,
-            Optional.empty(),
-            directory.resolve("keys"),
-            InstantSource.system(),
-            LoggingSetup.apply(config.config().log()),
-            _ -> {});
-    node.start();
-    admin =
-        AdminClient.of(
-            "127.0.0.1",
-            ports.get(3),
-            Optional.of(AdminTokenFiles.inDataDirectory(directory.resolve("data"))));
+    node = TestNode.in(directory).start(example.replace("default: {}", "default: { $SINK }"));
   }
 
   @AfterAll
   void stop() throws Exception {
-    admin.close();
     node.close();
-    sink.close();
   }
 
   @Test
   void mail_of_cron_reaches_the_operators_and_the_archive() throws Exception {
-    try (SmtpClientSession session =
-        SmtpClientSession.open(SmtpSink.loopback(ports.get(1)), TIMEOUT)) {
+    try (SmtpClientSession session = node.smtp().connect()) {
       session.command("EHLO web01.internal");
       session.command("MAIL FROM:<root@web01.internal>");
       session.command("RCPT TO:<root@web01.internal>");
@@ -124,7 +70,9 @@ final class RewritingExampleTest {
     Await.until(
         TIMEOUT,
         "both deliveries",
-        () -> sent.stream().mapToInt(mail -> mail.recipients().size()).sum() == 2);
+        () ->
+            node.inbox().messages().stream().mapToInt(mail -> mail.recipients().size()).sum() == 2);
+    List<Received> sent = node.inbox().messages();
     assertThat(sent.stream().flatMap(mail -> mail.recipients().stream()))
         .containsExactlyInAnyOrder("ops@example.com", "archive@example.com");
     assertThat(sent.getFirst().mailFrom()).isEqualTo("ops@example.com");
@@ -135,7 +83,7 @@ final class RewritingExampleTest {
   }
 
   private TestRewritingResponse test(TestRewritingRequest.Builder request) throws Exception {
-    return admin.call(DiagnosticsGrpc.getTestRewritingMethod(), request.build(), TIMEOUT);
+    return node.admin().call(DiagnosticsGrpc.getTestRewritingMethod(), request.build(), TIMEOUT);
   }
 
   @Test
@@ -171,6 +119,7 @@ final class RewritingExampleTest {
         .hasMessageContaining("the message has no recipients");
     assertThatThrownBy(() -> test(request.setYaml("rewriting: { x: 1 }")))
         .hasMessageContaining("rewriting.x: unknown key");
-    assertThat(sent).noneMatch(mail -> mail.recipients().contains("new@example.com"));
+    assertThat(node.inbox().messages())
+        .noneMatch(mail -> mail.recipients().contains("new@example.com"));
   }
 }

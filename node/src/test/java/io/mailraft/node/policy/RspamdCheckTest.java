@@ -4,11 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.node.rig.CheckedNode;
 import io.mailraft.node.rig.Rspamd;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink.Received;
 import java.nio.file.Path;
-import java.util.Arrays;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -23,16 +22,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RspamdCheckTest {
   private Rspamd rspamd;
-  private CheckedNode node;
+  private TestNode node;
+  private SampleMail mail;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     assumeTrue(Rspamd.isInstalled(), "needs the package rspamd");
     rspamd = new Rspamd(directory);
     node =
-        new CheckedNode(
-            directory,
-            """
+        TestNode.in(directory)
+            .node("addresses: [127.0.0.1]")
+            .smtp("name: first")
+            .start(
+                """
             hooks: { checks: {
               spam: {
                 rspamd: "%1$s",
@@ -42,23 +44,24 @@ class RspamdCheckTest {
               }
             } }
             """
-                .formatted(rspamd.url()));
+                    .formatted(rspamd.url()));
+    mail = new SampleMail(node);
     node.setSecret("rspamd", "rspamd-password");
   }
 
   @AfterAll
   void stop() throws Exception {
-    for (AutoCloseable part : Arrays.asList(node, rspamd)) {
-      if (part != null) {
-        part.close();
+    try (var _ = rspamd) {
+      if (node != null) {
+        node.close();
       }
     }
   }
 
   @Test
   void rspamd_gets_client_and_envelope() throws Exception {
-    assertThat(node.send("X-Show: 1")).startsWith("250 ");
-    assertThat(node.content().replace("\r\n ", " "))
+    assertThat(mail.send("X-Show: 1")).startsWith("250 ");
+    assertThat(mail.content().replace("\r\n ", " "))
         .contains(
             "\r\nX-Seen: ann@example.com bob@example.net,eve@example.net 127.0.0.1 client.example"
                 + "  first\r\n");
@@ -71,7 +74,7 @@ class RspamdCheckTest {
     "soft reject,451 4.7.1 Try again later",
   })
   void rspamd_refuses_a_message(String action, String reply) throws Exception {
-    assertThat(node.send("X-Action: " + action)).isEqualTo(reply);
+    assertThat(mail.send("X-Action: " + action)).isEqualTo(reply);
   }
 
   @ParameterizedTest
@@ -81,14 +84,14 @@ class RspamdCheckTest {
     "greylist,X-Odd: 1"
   })
   void an_action_changes_a_header_field(String action, String field) throws Exception {
-    assertThat(node.send("X-Action: " + action)).startsWith("250 ");
-    assertThat(node.content()).contains("\r\n" + field + "\r\n");
+    assertThat(mail.send("X-Action: " + action)).startsWith("250 ");
+    assertThat(mail.content()).contains("\r\n" + field + "\r\n");
   }
 
   @Test
   void changes_of_the_reply_are_applied() throws Exception {
     assertThat(
-            node.send(
+            mail.send(
                 "X-Twice: 1",
                 "X-Twice: 2",
                 "X-Body: New text",
@@ -97,7 +100,7 @@ class RspamdCheckTest {
                     + " \"change_from\": \"new@example.com\", \"add_rcpt\": [\"more@example.net\"],"
                     + " \"del_rcpt\": [\"bob@example.net\"]}"))
         .startsWith("250 ");
-    Received received = node.received();
+    Received received = mail.received();
     assertThat(received.mailFrom()).isEqualTo("new@example.com");
     assertThat(received.recipients()).containsExactly("eve@example.net", "more@example.net");
     assertThat(new String(received.content(), UTF_8))

@@ -1,8 +1,9 @@
 package io.mailraft.node.policy;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.node.rig.HookedNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Base64;
 import org.h2.Driver;
 import org.h2.tools.Server;
@@ -23,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** The examples of plugins with a SQL database, with a real database. */
 @Tag("slow")
 final class SqlExamplesTest {
+  private static final String TO = "ada@example.net";
   private static final Path EXAMPLES =
       Path.of(System.getProperty("mailraft.root", "..")).resolve("ops/examples");
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
@@ -61,27 +61,30 @@ final class SqlExamplesTest {
           "INSERT INTO customers VALUES ('ann', HASH('SHA-256', 'secret'), 'a.example, *.a.example')");
       statement.execute(Files.readString(EXAMPLES.resolve("tenant-limit/tenants.sql")));
       statement.execute("UPDATE tenants SET allowed = 2");
-      try (HookedNode node = new HookedNode(directory, "")) {
-        node.secret("shop-database", "db-password");
+      try (TestNode node =
+          TestNode.in(directory).smtp("name: first").smtp("name: second").start()) {
+        node.setSecret("shop-database", "db-password");
         node.apply(hooks(url));
-        Await.until(TIMEOUT, "the plugins", () -> !node.accepts("without a tenant"));
+        Await.until(TIMEOUT, "the plugins", () -> !node.smtp().accepts("without a tenant"));
 
         assertThat(login(node, "ann", "secret")).isEqualTo(235);
         assertThat(login(node, "ann", "wrong")).isEqualTo(535);
         String[] message = {"Subject: one", "X-Tenant: seven"};
-        assertThat(node.send(0, "ann@example.com", message).code()).isEqualTo(250);
-        assertThat(node.send(1, "ann@example.com", message).code()).isEqualTo(250);
-        assertThat(node.send(0, "ann@example.com", message).text()).contains("tenant seven");
-        Await.until(TIMEOUT, "both messages", () -> node.arrived("Subject: one").size() == 2);
-        assertThat(node.arrived("X-Tenant")).isEmpty();
+        assertThat(node.smtp().send("ann@example.com", TO, message).code()).isEqualTo(250);
+        assertThat(node.smtp("second").send("ann@example.com", TO, message).code()).isEqualTo(250);
+        assertThat(node.smtp().send("ann@example.com", TO, message).text())
+            .contains("tenant seven");
+        Await.until(
+            TIMEOUT, "both messages", () -> node.inbox().textsWith("Subject: one").size() == 2);
+        assertThat(node.inbox().textsWith("X-Tenant")).isEmpty();
       }
     } finally {
       server.stop();
     }
   }
 
-  private static int login(HookedNode node, String name, String password) throws Exception {
-    try (SmtpClientSession session = node.connect(0)) {
+  private static int login(TestNode node, String name, String password) throws Exception {
+    try (SmtpClientSession session = node.smtp().connect()) {
       String login = "\0" + name + "\0" + password;
       return session
           .command(

@@ -1,9 +1,10 @@
 package io.mailraft.node.postfix;
 
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.KnownDifferences;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,14 +82,21 @@ final class Comparison {
     FIRST_REFUSAL
   }
 
+  /** Starts a node with the same name as Postfix. */
+  static TestNode startNode(Path directory, String settings) throws Exception {
+    return TestNode.in(directory)
+        .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
+        .http("auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]")
+        .start(settings);
+  }
+
   /** Starts a sink whose mail is compared. */
   SmtpSink sink(SinkScript script) throws IOException {
     return SmtpSink.start(SmtpSink.Options.of(arrived::add).withScript(script));
   }
 
   /** Runs all cases, and checks the differences against a section of the documentation. */
-  void run(
-      String section, List<Case> cases, Replies replies, PostfixProcess postfix, RelayNode node)
+  void run(String section, List<Case> cases, Replies replies, PostfixProcess postfix, TestNode node)
       throws Exception {
     KnownDifferences differences = new KnownDifferences(section);
     AtomicInteger delivered = new AtomicInteger();
@@ -100,7 +109,9 @@ final class Comparison {
                   String expected = observe(each, replies, postfix.port(), postfix::outcomes);
                   delivered.addAndGet(expected.contains("[delivered]") ? 1 : 0);
                   differences.compare(
-                      each.name(), expected, observe(each, replies, node.port(), node::outcomes));
+                      each.name(),
+                      expected,
+                      observe(each, replies, node.smtp().port(), node::outcomes));
                   return each;
                 }));
       }
@@ -142,7 +153,7 @@ final class Comparison {
   /** Collects the last lines of the replies, also of unexpected ones. */
   private static void talk(List<String> steps, int port, List<String> replies) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      socket.setSoTimeout((int) RelayNode.TIMEOUT.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       BufferedReader in =
           new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1));
       boolean isOpen = read(in, replies);

@@ -4,15 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.Inbox;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -26,13 +24,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Programs that used the sendmail command of Postfix, and devices with old TLS. */
 @Tag("slow")
 final class LocalProgramsTest {
-  private static final Queue<String> ARRIVED = new ConcurrentLinkedQueue<>();
 
   private static final Pattern EXAMPLE = Pattern.compile("(?s)# /etc/msmtprc\n(.*?)```");
 
   private static Path directory;
-  private static SmtpSink sink;
-  private static RelayNode node;
+  private static TestNode node;
 
   @BeforeAll
   static void start(@TempDir Path temporary) throws Exception {
@@ -55,29 +51,21 @@ final class LocalProgramsTest {
         "key.pem",
         "-out",
         "certificate.pem");
-    sink =
-        SmtpSink.start(
-            SmtpSink.Options.of(
-                message ->
-                    ARRIVED.add(
-                        message.mailFrom()
-                            + " "
-                            + message.recipients()
-                            + "\n"
-                            + new String(message.content(), UTF_8))));
     node =
-        new RelayNode(
-            directory,
-            "tls: { certificate: %1$s/certificate.pem, key: %1$s/key.pem, legacy: true }"
-                .formatted(directory),
-            "zones: { default: { host: 127.0.0.1, port: %d } }\n".formatted(sink.port()));
+        TestNode.in(directory)
+            .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
+            .smtp(
+                "name: legacy, hostname: relay.example.com, "
+                    + "tls: { certificate: %1$s/certificate.pem, key: %1$s/key.pem, legacy: true }"
+                        .formatted(directory))
+            .start();
     String page =
         Files.readString(Path.of(System.getProperty("mailraft.root"), "docs/send/sendmail.md"));
     String settings = EXAMPLE.matcher(page).results().findFirst().orElseThrow().group(1);
     Files.writeString(
         directory.resolve("msmtprc"),
         settings
-            .replace("2525", String.valueOf(node.port()))
+            .replace("2525", String.valueOf(node.smtp().port()))
             .replace("/etc/aliases", directory + "/aliases"));
     Files.writeString(directory.resolve("aliases"), "root: admin@example.com\n");
   }
@@ -86,7 +74,6 @@ final class LocalProgramsTest {
   static void stop() throws IOException {
     if (node != null) {
       node.close();
-      sink.close();
     }
   }
 
@@ -102,11 +89,8 @@ final class LocalProgramsTest {
   }
 
   private static String arrived(String mark) throws Exception {
-    Await.until(
-        RelayNode.TIMEOUT,
-        mark,
-        () -> ARRIVED.stream().anyMatch(message -> message.contains(mark)));
-    return ARRIVED.stream().filter(message -> message.contains(mark)).findFirst().orElseThrow();
+    SmtpSink.Received message = node.inbox().awaitWith(mark);
+    return message.mailFrom() + " " + message.recipients() + "\n" + Inbox.text(message);
   }
 
   @Test
@@ -165,7 +149,7 @@ final class LocalProgramsTest {
             "-cipher",
             cipher + ":@SECLEVEL=0",
             "-connect",
-            "127.0.0.1:" + node.secondPort());
+            "127.0.0.1:" + node.smtp("legacy").port());
 
     assertThat(output).contains("Ok: queued as", "221 ");
     assertThat(arrived(subject)).contains("ESMTPS").endsWith(body);

@@ -1,14 +1,17 @@
 package io.mailraft.node.postfix;
 
 import static io.mailraft.node.postfix.Comparison.HEADER;
+import static io.mailraft.node.rig.TestNode.PASSWORD;
+import static io.mailraft.node.rig.TestNode.account;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.api.admin.Role;
 import io.mailraft.node.postfix.Comparison.Case;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.PostfixProcess;
@@ -33,7 +36,6 @@ final class PostfixClientsTest {
   private static final String MAIL = "MAIL FROM:<ann@example.com>";
   private static final String RCPT = "RCPT TO:<bob@example.net>";
   private static final String MESSAGE = HEADER + "Text\r\n";
-  private static final String PASSWORD = "correct horse";
 
   private final List<Case> cases = new ArrayList<>();
 
@@ -66,12 +68,11 @@ final class PostfixClientsTest {
                     .formatted(sink.port(), theirs),
                 "",
                 PostfixProcess.nameServerAddress());
-        RelayNode node =
-            new RelayNode(
+        TestNode node =
+            Comparison.startNode(
                 ours,
-                "",
                 "zones: { default: { host: 127.0.0.1, port: %d } }\n".formatted(sink.port()))) {
-      node.account("ann", PASSWORD);
+      node.setAccount(account("ann").addRoles(Role.READ));
       comparison.run("Clients", cases, Comparison.Replies.EACH, postfix, node);
     }
   }

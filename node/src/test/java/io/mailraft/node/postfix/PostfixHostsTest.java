@@ -10,7 +10,7 @@ import static io.mailraft.testkit.SessionStage.RCPT;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.node.postfix.Comparison.Case;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
@@ -65,7 +65,7 @@ final class PostfixHostsTest {
                   "transport_maps = texthash:" + table + "\n",
                   "",
                   PostfixProcess.nameServerAddress());
-          RelayNode node = new RelayNode(ours, "", zones.toString())) {
+          TestNode node = Comparison.startNode(ours, zones.toString())) {
         comparison.run("Remote hosts", cases, Comparison.Replies.EACH, postfix, node);
       }
     } finally {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.node.postfix.Comparison.Case;
-import io.mailraft.node.rig.RelayNode;
+import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.PostfixProcess;
@@ -55,10 +55,9 @@ final class PostfixMiltersTest {
                     .formatted(sink.port(), milter.getLocalPort()),
                 "",
                 PostfixProcess.nameServerAddress());
-        RelayNode node =
-            new RelayNode(
+        TestNode node =
+            Comparison.startNode(
                 ours,
-                "",
                 """
       zones: { default: { host: 127.0.0.1, port: %d } }
       hooks: { checks: { scripted: { milter: "inet:127.0.0.1:%d" } } }
