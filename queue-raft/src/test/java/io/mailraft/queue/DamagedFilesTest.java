@@ -136,7 +136,7 @@ class DamagedFilesTest {
     await(
         "all mail after " + damage + ", but " + queue.zones(),
         () -> queue.zones().getOrDefault(ZONE, DeliveryCounts.ZERO).claimed() == MESSAGES);
-    assertThat(cluster.sink("n1").failures()).isEmpty();
+    assertThat(cluster.fatalErrors("n1").takeAll()).isEmpty();
     cluster.stop("n1");
   }
 

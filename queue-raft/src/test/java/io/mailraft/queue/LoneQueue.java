@@ -100,6 +100,6 @@ public final class LoneQueue {
             "zones: {}\n"),
         InstantSource.system(),
         new PeriodicTasks(),
-        _ -> {});
+        FatalErrorCheck.ERRORS);
   }
 }

@@ -92,7 +92,7 @@ final class MembershipChangeTest {
       cluster.awaitState("n3", Member.State.REMOVED);
 
       assertThatThrownBy(() -> cluster.start("n3")).hasMessageContaining("was removed");
-      cluster.stop("n3");
+      cluster.stopRemoved("n3");
 
       Files.move(cluster.data("n3"), directory.resolve("old"));
       cluster.join("n3", Optional.empty());
@@ -177,6 +177,7 @@ final class MembershipChangeTest {
       cluster.awaitState("n2", Member.State.ACTIVE);
       assertThat(cluster.queue("n2").members().list().getFirst().state())
           .isIn(Member.State.REMOVING, Member.State.REMOVED);
+      cluster.stopRemoved("n1");
     }
   }
 
@@ -236,8 +237,7 @@ final class MembershipChangeTest {
   private static void remove(QueueCluster cluster, String node, String by) throws Exception {
     assertThat(cluster.queue(by).members().remove(node, false)).isTrue();
     cluster.queue(node).setZoneDemand(QueueCluster.ZONE, 0); // As a delivery engine does.
-    QueueCluster.await(node + " to stop", () -> !cluster.sink(node).failures().isEmpty());
-    assertThat(cluster.sink(node).failures().getFirst())
+    assertThat(cluster.fatalErrors(node).take())
         .hasMessageContaining("was removed from the cluster");
     cluster.stop(node);
     cluster.awaitState(node, Member.State.REMOVED);

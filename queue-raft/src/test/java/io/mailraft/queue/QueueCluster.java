@@ -1,5 +1,7 @@
 package io.mailraft.queue;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.Recipient;
@@ -16,6 +18,7 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,6 +58,7 @@ public final class QueueCluster implements AutoCloseable {
   private final Map<String, Map<String, HostPort>> configured = new HashMap<>();
 
   private final Map<String, Queue> running = new LinkedHashMap<>();
+  private final Map<String, FatalErrors> fatalErrors = new ConcurrentHashMap<>();
   private final Map<String, Sink> sinks = new LinkedHashMap<>();
   private final AtomicLong skippedMillis = new AtomicLong();
   private final Map<String, Duration> clockErrors = new ConcurrentHashMap<>();
@@ -229,12 +233,19 @@ public final class QueueCluster implements AutoCloseable {
             settings(node),
             () -> now().plus(clockErrors.getOrDefault(node, Duration.ZERO)),
             new PeriodicTasks(),
-            sink::broken);
+            fatalErrors(node));
     sink.bind(queue);
     running.put(node, queue);
     queue.start(sink::take, sink);
     queue.setZoneDemand(ZONE, WANTED);
     return queue;
+  }
+
+  /** Stops a removed node. If the node has noticed its removal, this was a fatal error. */
+  public void stopRemoved(String node) {
+    stop(node);
+    assertThat(fatalErrors(node).takeAll())
+        .allSatisfy(error -> assertThat(error).hasMessageContaining("was removed"));
   }
 
   public void stop(String node) {
@@ -243,6 +254,11 @@ public final class QueueCluster implements AutoCloseable {
     if (queue != null) {
       queue.close();
     }
+  }
+
+  /** Returns the fatal errors of a node. {@link #close} fails unless the test has taken them. */
+  public FatalErrors fatalErrors(String node) {
+    return fatalErrors.computeIfAbsent(node, _ -> new FatalErrors());
   }
 
   public Path data(String node) {
@@ -381,5 +397,6 @@ public final class QueueCluster implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    fatalErrors.values().forEach(FatalErrors::assertNone);
   }
 }

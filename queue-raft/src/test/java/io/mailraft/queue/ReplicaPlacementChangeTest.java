@@ -89,7 +89,7 @@ final class ReplicaPlacementChangeTest {
       assertThat(cluster.queue("n5").members().remove("n1", false)).isTrue();
       submitToAllShards(cluster, 3);
       cluster.awaitState("n1", Member.State.REMOVED);
-      cluster.stop("n1");
+      cluster.stopRemoved("n1");
       awaitReplicas(cluster, "shard-0", "n2", "n3", "n5");
       awaitReplicas(cluster, "shard-1", "n2", "n3", "n4");
       submitToAllShards(cluster, 3);

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Minimal delivery engine for tests. Reports an outcome for each claim, or holds the claims. */
 public final class Sink implements Queue.Host {
@@ -48,7 +47,6 @@ public final class Sink implements Queue.Host {
   private final Map<Key, Integer> delivered = new HashMap<>();
   private final Map<MessageId, byte[]> contents = new HashMap<>();
   private final List<ClaimedDelivery> held = new ArrayList<>();
-  private final List<Throwable> failures = new CopyOnWriteArrayList<>();
   private Manner manner = Manner.HOLD;
   private volatile Optional<NodeAssignment> assignment = Optional.empty();
   private Optional<Queue> queue = Optional.empty();
@@ -105,14 +103,6 @@ public final class Sink implements Queue.Host {
   /** Returns the last assignment. */
   public Optional<NodeAssignment> assignment() {
     return assignment;
-  }
-
-  void broken(Throwable reason) {
-    failures.add(reason);
-  }
-
-  public List<Throwable> failures() {
-    return failures;
   }
 
   synchronized void take(List<ClaimedDelivery> claims) {

@@ -16,10 +16,8 @@ import io.mailraft.queue.store.RocksStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -45,8 +43,6 @@ class BrokenReplicaTest {
     try (TestCluster cluster = TestCluster.of(directory, 1).startAll()) {
       cluster.propose(TestCluster.token(1));
       RaftGroupHandle group = cluster.group("n1");
-      List<Throwable> reasons = new CopyOnWriteArrayList<>();
-      cluster.host("n1").onBroken(reasons::add);
       cluster.stateMachine("n1").reject(record -> record.getChecksum().getToken() == 66);
       CompletableFuture<AppliedPosition> waiter = group.awaitApplied(1_000);
 
@@ -56,8 +52,7 @@ class BrokenReplicaTest {
           .hasCauseInstanceOf(NotLeaderException.class);
       assertThatThrownBy(() -> waiter.get(60, TimeUnit.SECONDS))
           .hasCauseInstanceOf(ApplyException.class);
-      TestCluster.await("a reason", () -> !reasons.isEmpty());
-      assertThat(reasons).singleElement().isInstanceOf(ApplyException.class);
+      assertThat(cluster.fatalErrors("n1").take()).isInstanceOf(ApplyException.class);
       assertThat(group.leading()).isFalse();
       cluster.stop("n1");
       assertThat(SnapshotsTest.groupDirectory(cluster, "n1").resolve("sm")).isEmptyDirectory();
@@ -78,6 +73,8 @@ class BrokenReplicaTest {
           .reject(record -> record.getChecksum().getToken() == 66 && waitsForUpdater());
       var _ = cluster.group("n1").propose(TestCluster.token(66));
       cluster.stop("n1");
+      // The stop can come before the record is applied.
+      assertThat(cluster.fatalErrors("n1").takeAll()).hasOnlyElementsOfType(ApplyException.class);
     }
   }
 
@@ -100,15 +97,13 @@ class BrokenReplicaTest {
   void state_machine_is_notified_if_an_applied_entry_is_not_written() throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 1).startAll()) {
       cluster.propose(TestCluster.token(1));
-      CompletableFuture<Throwable> reason = new CompletableFuture<>();
-      cluster.host("n1").onBroken(reason::complete);
       cluster.stateMachine("n1").omitResults();
 
       CompletableFuture<ApplyResult> result = cluster.group("n1").propose(TestCluster.token(2));
 
       assertThatThrownBy(() -> result.get(60, TimeUnit.SECONDS))
           .hasCauseInstanceOf(NotLeaderException.class);
-      assertThat(reason.get(60, TimeUnit.SECONDS)).isInstanceOf(ApplyException.class);
+      assertThat(cluster.fatalErrors("n1").take()).isInstanceOf(ApplyException.class);
       assertThat(cluster.stateMachine("n1").abandonedEntries()).isEqualTo(1);
     }
   }
@@ -117,8 +112,6 @@ class BrokenReplicaTest {
   void a_record_of_an_unknown_kind_stops_the_replica_and_names_the_kind() throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 1).startAll()) {
       cluster.leader();
-      CompletableFuture<Throwable> reason = new CompletableFuture<>();
-      cluster.host("n1").onBroken(reason::complete);
       Record unknown =
           Record.newBuilder()
               .setUnknownFields(
@@ -134,7 +127,7 @@ class BrokenReplicaTest {
       assertThatThrownBy(() -> cluster.group("n1").propose(unknown).get(60, TimeUnit.SECONDS))
           .hasCauseInstanceOf(NotLeaderException.class);
 
-      assertThat(reason.get(60, TimeUnit.SECONDS))
+      assertThat(cluster.fatalErrors("n1").take())
           .isInstanceOf(ApplyException.class)
           .hasMessageContaining("kind 4711")
           .hasMessageContaining("newer version");
@@ -183,13 +176,11 @@ class BrokenReplicaTest {
       throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 1).startAll()) {
       cluster.leader();
-      CompletableFuture<Throwable> reason = new CompletableFuture<>();
-      cluster.host("n1").onBroken(reason::complete);
       CompletableFuture<ApplyResult> rejectedResult =
           cluster.group("n1").propose(raise(Formats.LEVEL + 1));
       assertThatThrownBy(() -> rejectedResult.get(60, TimeUnit.SECONDS))
           .hasCauseInstanceOf(NotLeaderException.class);
-      assertThat(reason.get(60, TimeUnit.SECONDS))
+      assertThat(cluster.fatalErrors("n1").take())
           .isInstanceOf(ApplyException.class)
           .hasMessageContaining("needs format level " + (Formats.LEVEL + 1))
           .hasMessageContaining("start version 9.1 or newer");

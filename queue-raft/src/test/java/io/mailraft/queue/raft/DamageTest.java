@@ -12,8 +12,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -216,15 +214,13 @@ class DamageTest {
         // In the middle of the first block or value. In a blob file, that is after the header of
         // the file and of the record.
         Files.write(file, flipped(good, kind.endsWith("blob") ? 1_000 : 20, 3));
-        CompletableFuture<Throwable> reason = new CompletableFuture<>();
         try {
           cluster.start(node);
-          cluster.host(node).onBroken(reason::complete);
           assertThatThrownBy(() -> LedgerStateMachine.digest(cluster.group(node).view()))
               .as(kind)
               .isInstanceOf(CorruptStoreException.class)
               .hasMessageContaining("node rejoin");
-          assertThat(reason.get(60, TimeUnit.SECONDS)).isInstanceOf(CorruptStoreException.class);
+          assertThat(cluster.fatalErrors(node).take()).isInstanceOf(CorruptStoreException.class);
         } catch (IOException e) {
           assertThat(e).as("%s, at the start", kind).hasMessageContaining("node rejoin");
         }

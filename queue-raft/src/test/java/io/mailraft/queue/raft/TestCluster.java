@@ -10,6 +10,7 @@ import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
+import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -42,6 +44,7 @@ public final class TestCluster implements AutoCloseable {
   private final long snapshotLogBytes;
   private final Function<String, Optional<PeerCertificateFiles>> tls;
   private final Map<String, RaftHost> running = new LinkedHashMap<>();
+  private final Map<String, FatalErrors> fatalErrors = new ConcurrentHashMap<>();
   private final Map<String, LedgerStateMachine> stateMachines = new LinkedHashMap<>();
   private Duration openingTime = Duration.ZERO;
   private Duration electionTimeout = Duration.ofMillis(300);
@@ -134,6 +137,7 @@ public final class TestCluster implements AutoCloseable {
     RaftHost host =
         new RaftHost(settings(node), List.of(new GroupSpec(GROUP, stateMachine)), services);
     host.start();
+    host.onBroken(fatalErrors(node));
     running.put(node, host);
     stateMachines.put(node, stateMachine);
     return host;
@@ -158,6 +162,11 @@ public final class TestCluster implements AutoCloseable {
     if (host != null) {
       host.close();
     }
+  }
+
+  /** Returns the fatal errors of a node. {@link #close} fails unless the test has taken them. */
+  public FatalErrors fatalErrors(String node) {
+    return fatalErrors.computeIfAbsent(node, _ -> new FatalErrors());
   }
 
   public Path data(String node) {
@@ -267,5 +276,6 @@ public final class TestCluster implements AutoCloseable {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       hosts.forEach(host -> threads.execute(host::close));
     }
+    fatalErrors.values().forEach(FatalErrors::assertNone);
   }
 }

@@ -3,6 +3,7 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.queue.FatalErrorCheck;
 import io.mailraft.queue.raft.ratis.VoteFile;
 import java.io.File;
 import java.io.IOException;
@@ -69,7 +70,7 @@ class VotePowerCutTest {
   }
 
   private static Votes fromVoteFile(Path file) throws IOException {
-    return VoteFile.open(file, reason -> {})::persist;
+    return VoteFile.open(file, FatalErrorCheck.ERRORS)::persist;
   }
 
   /**

@@ -56,7 +56,7 @@ final class RecoveryTest {
       Queue alone = cluster.start("n2");
       assertThat(alone.members().present()).extracting(Member::name).containsExactly("n2");
       assertThatThrownBy(() -> cluster.start("n3")).hasMessageContaining("was removed");
-      cluster.stop("n3");
+      cluster.stopRemoved("n3");
       cluster.join("n4", Optional.empty());
       cluster.awaitState("n4", Member.State.ACTIVE);
       assertThat(cluster.queue("n4").cluster().numbered().toList())
@@ -90,8 +90,7 @@ final class RecoveryTest {
       cluster.start("n1");
       DurableFiles.remove(cluster.data("n3"));
       cluster.open("n3");
-      QueueCluster.await("refusal of n3", () -> !cluster.sink("n3").failures().isEmpty());
-      assertThat(cluster.sink("n3").failures().getFirst()).hasMessageContaining("was removed");
+      assertThat(cluster.fatalErrors("n3").take()).hasMessageContaining("was removed");
       cluster.stop("n3");
       cluster.sink("n1").manner(Sink.Manner.DELIVER);
       cluster.awaitEmpty();

@@ -196,7 +196,7 @@ final class ShardOutTest {
           .allMatch(sum -> sum.error().isEmpty());
 
       // The recovery of the whole cluster finds the data of the recovered shard.
-      cluster.running().forEach(node -> assertThat(cluster.sink(node).failures()).isEmpty());
+      cluster.running().forEach(node -> assertThat(cluster.fatalErrors(node).takeAll()).isEmpty());
       long index = queue.groups().get(1).appliedIndex();
       cluster.running().forEach(cluster::stop);
       try (Recovery alone = Recovery.open(cluster.settings("n3"), InstantSource.system())) {
@@ -224,7 +224,9 @@ final class ShardOutTest {
       await(
           "new replicas on " + node,
           () -> {
-            assertThat(cluster.running()).flatMap(each -> cluster.sink(each).failures()).isEmpty();
+            assertThat(cluster.running())
+                .flatMap(each -> cluster.fatalErrors(each).takeAll())
+                .isEmpty();
             return cluster.queue(node).members().replicas("shard-0").equals(List.of(nodes));
           });
     }

@@ -27,7 +27,7 @@ class MessageContentTest {
       }
       assertThat(content.next()).isEmpty();
       assertThat(content.next()).isEmpty();
-      assertThat(stored.stopped()).isEmpty();
+      assertThat(stored.takeStopReason()).isEmpty();
     }
   }
 
@@ -60,7 +60,7 @@ class MessageContentTest {
       assertThatThrownBy(open(stored)::next)
           .isInstanceOf(QueueException.class)
           .hasMessageContaining("cannot decompress chunk 0");
-      assertThat(stored.stopped()).isEmpty();
+      assertThat(stored.takeStopReason()).isEmpty();
     }
   }
 
@@ -78,7 +78,7 @@ class MessageContentTest {
           .hasMessageContaining(message)
           .hasMessageContaining(stored.id().toString())
           .hasMessageContaining("node rejoin");
-      assertThat(stored.stopped()).get().isInstanceOf(CorruptStoreException.class);
+      assertThat(stored.takeStopReason()).get().isInstanceOf(CorruptStoreException.class);
     }
   }
 
@@ -93,7 +93,7 @@ class MessageContentTest {
               QueueException.class,
               e -> assertThat(e.reason()).isEqualTo(QueueException.Reason.UNKNOWN))
           .hasMessageContaining("has ended");
-      assertThat(stored.stopped()).isEmpty();
+      assertThat(stored.takeStopReason()).isEmpty();
     }
   }
 }

@@ -61,7 +61,7 @@ class DamagedContentTest {
   @Test
   void i2_sound_content_is_served() {
     assertThat(shard.body(ID, 0)).hasValue(new Chunk(CONTENT, false));
-    assertThat(group.stopped()).isEmpty();
+    assertThat(group.takeStopReason()).isEmpty();
   }
 
   @Test
@@ -73,6 +73,6 @@ class DamagedContentTest {
         .isInstanceOf(CorruptStoreException.class)
         .hasMessageContaining(ID.toString())
         .hasMessageContaining("node rejoin");
-    assertThat(group.stopped()).get().isInstanceOf(CorruptStoreException.class);
+    assertThat(group.takeStopReason()).get().isInstanceOf(CorruptStoreException.class);
   }
 }

@@ -13,6 +13,7 @@ import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
+import io.mailraft.testkit.FatalErrors;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,7 @@ final class LocalGroup implements RaftGroupHandle, AutoCloseable {
   private final ShardStateMachine stateMachine;
   private final ExecutorService applying =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().factory());
-  private volatile Optional<Throwable> stopped = Optional.empty();
+  private final FatalErrors fatalErrors = new FatalErrors();
   private final AppliedIndex appliedIndex = new AppliedIndex();
   private long index;
   private volatile EntryContributor contributor = EntryContributor.NONE;
@@ -149,14 +150,17 @@ final class LocalGroup implements RaftGroupHandle, AutoCloseable {
     return store.freeze();
   }
 
-  /** Returns the reason for which the replica was stopped; empty if it was not. */
-  Optional<Throwable> stopped() {
-    return stopped;
+  /**
+   * Takes the reason for which the replica was stopped, if any. A reason that is not taken fails
+   * {@link #close}.
+   */
+  Optional<Throwable> takeStopReason() {
+    return fatalErrors.takeAll().stream().findFirst();
   }
 
   @Override
   public void stop(Throwable reason) {
-    stopped = Optional.of(reason);
+    fatalErrors.accept(reason);
   }
 
   @Override
@@ -172,5 +176,6 @@ final class LocalGroup implements RaftGroupHandle, AutoCloseable {
   @Override
   public void close() {
     applying.shutdownNow();
+    fatalErrors.assertNone();
   }
 }

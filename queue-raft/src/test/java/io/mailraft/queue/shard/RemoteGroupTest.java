@@ -184,8 +184,8 @@ class RemoteGroupTest {
     assertThat(shard.body(damaged.id(), 0).flatMap(Chunk::content)).hasValue(damaged.chunk(0));
     damaged.flip(1);
     assertThat(shard.body(damaged.id(), 1).flatMap(Chunk::content)).hasValue(damaged.chunk(1));
-    assertThat(damaged.stopped()).get().isInstanceOf(CorruptStoreException.class);
-    assertThat(replica("n2").stored.stopped()).isEmpty();
+    assertThat(damaged.takeStopReason()).get().isInstanceOf(CorruptStoreException.class);
+    assertThat(replica("n2").stored.takeStopReason()).isEmpty();
   }
 
   @Test
@@ -193,7 +193,7 @@ class RemoteGroupTest {
     StoredContent damaged = replica("n1").stored;
     damaged.lose(2);
     assertThat(shard().body(damaged.id(), 2).flatMap(Chunk::content)).hasValue(damaged.chunk(2));
-    assertThat(damaged.stopped()).get().isInstanceOf(CorruptStoreException.class);
+    assertThat(damaged.takeStopReason()).get().isInstanceOf(CorruptStoreException.class);
   }
 
   /** Returns a shard without a local replica. */

@@ -135,9 +135,12 @@ public final class StoredContent implements AutoCloseable {
     group.remove(ShardKeys.MESSAGE, ShardKeys.message(ID));
   }
 
-  /** Returns the reason for which the replica was stopped; empty if it was not. */
-  public Optional<Throwable> stopped() {
-    return group.stopped();
+  /**
+   * Takes the reason for which the replica was stopped, if any. A reason that is not taken fails
+   * {@link #close}.
+   */
+  public Optional<Throwable> takeStopReason() {
+    return group.takeStopReason();
   }
 
   @Override

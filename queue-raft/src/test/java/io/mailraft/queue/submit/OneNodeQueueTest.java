@@ -56,7 +56,7 @@ class OneNodeQueueTest {
       }
       assertThat(sink.delivered()).isEqualTo(14);
       await("confirmation", () -> queue.unconfirmedOutcomes() == 0 && queue.held() == 0);
-      assertThat(sink.failures()).isEmpty();
+      assertThat(cluster.fatalErrors("n1").takeAll()).isEmpty();
     }
   }
 

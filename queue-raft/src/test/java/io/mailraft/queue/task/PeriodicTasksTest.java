@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,7 +17,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,7 +34,7 @@ final class PeriodicTasksTest {
   private static final Duration OFTEN = Duration.ofMillis(1);
   private static final Logger LOG = (Logger) LoggerFactory.getLogger(PeriodicTasks.class);
 
-  private final List<Throwable> errors = new CopyOnWriteArrayList<>();
+  @AutoClose private final FatalErrors errors = new FatalErrors();
   private final Map<String, Supplier<Duration>> observed = new ConcurrentHashMap<>();
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   private final AtomicInteger runs = new AtomicInteger();
@@ -42,7 +42,7 @@ final class PeriodicTasksTest {
   @AutoClose
   private final PeriodicTasks tasks =
       new PeriodicTasks(
-          (_, error) -> errors.add(error),
+          (_, error) -> errors.accept(error),
           new PeriodicTasks.Observer() {
             @Override
             public void onStart(String task, Supplier<Duration> sinceSuccess) {
@@ -100,8 +100,7 @@ final class PeriodicTasksTest {
             () -> {
               throw error;
             });
-    Await.until(TIMEOUT, "the error", () -> !errors.isEmpty());
-    assertThat(errors).containsExactly(error);
+    assertThat(errors.take()).isSameAs(error);
   }
 
   @Test
@@ -115,7 +114,7 @@ final class PeriodicTasksTest {
               assertThat(event.getLevel()).isEqualTo(Level.ERROR);
               assertThat(event.getThrowableProxy().getMessage()).isEqualTo("sample");
             });
-    assertThat(errors).isEmpty();
+    errors.assertNone();
   }
 
   @Test
@@ -145,7 +144,7 @@ final class PeriodicTasksTest {
         });
     awaitRuns(3);
     assertThat(warnings("deep")).hasSize(1);
-    assertThat(errors).isEmpty();
+    errors.assertNone();
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.mailraft.queue.raft.LedgerStateMachine;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -43,6 +44,7 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -58,6 +60,7 @@ class PeerAuthenticationTest {
   private static final String JOIN = JoinService.JOIN.getFullMethodName();
 
   @TempDir Path directory;
+  @AutoClose private final FatalErrors fatalErrors = new FatalErrors();
 
   /** Names of all methods of the port, from the running server. */
   private final List<String> methods = new ArrayList<>();
@@ -76,6 +79,7 @@ class PeerAuthenticationTest {
               return port;
             });
     host.start();
+    host.onBroken(fatalErrors);
     return host;
   }
 

@@ -12,11 +12,13 @@ import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.RocksStore;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
+import io.mailraft.testkit.FatalErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +27,7 @@ class ReplicaDatabaseTest {
   private static final Table ROWS = new Table("rows", Table.Removal.ANY, false);
 
   @TempDir Path directory;
+  @AutoClose private final FatalErrors fatalErrors = new FatalErrors();
   private final RocksMemory memory = new RocksMemory(RocksMemory.BYTES_MIN);
 
   @AfterEach
@@ -68,7 +71,8 @@ class ReplicaDatabaseTest {
     damage(damaged);
     Path root = Files.createDirectory(directory.resolve("replica"));
     for (int start = 0; start < 2; start++) {
-      try (ReplicaDatabase database = new ReplicaDatabase(root, List.of(ROWS), memory, _ -> {})) {
+      try (ReplicaDatabase database =
+          new ReplicaDatabase(root, List.of(ROWS), memory, fatalErrors)) {
         database.open();
         if (start == 0) {
           write(database.store(), 10);
@@ -84,7 +88,7 @@ class ReplicaDatabaseTest {
   void a_complete_snapshot_replaces_the_database() throws Exception {
     Path complete = snapshot(5_000);
     Path root = Files.createDirectory(directory.resolve("replica"));
-    try (ReplicaDatabase database = new ReplicaDatabase(root, List.of(ROWS), memory, _ -> {})) {
+    try (ReplicaDatabase database = new ReplicaDatabase(root, List.of(ROWS), memory, fatalErrors)) {
       database.open();
       write(database.store(), 10);
       database.replaceBy(complete);

@@ -14,11 +14,11 @@ import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.testkit.FatalErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Timeout(300)
 class RejoinTest {
   @TempDir Path directory;
+  @AutoClose private final FatalErrors fatalErrors = new FatalErrors();
 
   @Test
   void required_registrations_overlap_with_every_majority() {
@@ -82,10 +84,8 @@ class RejoinTest {
       Down down = Down.of(cluster);
       cluster.start(down.lagging());
       cluster.start(down.emptied());
-      CompletableFuture<Throwable> reason = new CompletableFuture<>();
-      cluster.host(down.emptied()).onBroken(reason::complete);
 
-      assertThat(reason.get(60, TimeUnit.SECONDS))
+      assertThat(cluster.fatalErrors(down.emptied()).take())
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("node rejoin");
       cluster.stop(down.emptied());
@@ -137,7 +137,7 @@ class RejoinTest {
       // The only other running node lacks the last acknowledged entry.
       cluster.start(down.lagging());
       List<String> progressLines = new CopyOnWriteArrayList<>();
-      Thread rejoining = rejoin(cluster, emptied, progressLines::add, new ArrayList<>());
+      Thread rejoining = rejoin(cluster, emptied, progressLines::add, fatalErrors);
       awaitRegistration(cluster, down.lagging(), emptied);
       assertThat(cluster.group(down.lagging()).leader()).isEmpty();
       assertThat(progressLines).noneMatch(line -> line.startsWith("answers"));
@@ -186,7 +186,7 @@ class RejoinTest {
                 }
                 progressLines.add(line);
               },
-              failures);
+              failures::add);
       TestCluster.await(
           "a fetch", () -> progressLines.stream().anyMatch(line -> line.contains("fetching")));
       first.interrupt();
@@ -195,7 +195,7 @@ class RejoinTest {
 
       cluster.start(leader);
       progressLines.clear();
-      Thread second = rejoin(cluster, emptied, progressLines::add, new ArrayList<>());
+      Thread second = rejoin(cluster, emptied, progressLines::add, fatalErrors);
       second.join();
       assertThat(progressLines.getLast()).contains("fetched");
       cluster.start(emptied);
@@ -221,7 +221,7 @@ class RejoinTest {
       cluster.stop("n1");
       DurableFiles.remove(cluster.data("n1"));
       StorageMembership.createRejoining(cluster.data("n1"));
-      rejoin(cluster, "n1", _ -> {}, new ArrayList<>()).join();
+      rejoin(cluster, "n1", _ -> {}, fatalErrors).join();
 
       cluster.start("n5");
       cluster.start("n1");
@@ -278,7 +278,7 @@ class RejoinTest {
   }
 
   private static Thread rejoin(
-      TestCluster cluster, String node, Consumer<String> progress, List<Throwable> failures) {
+      TestCluster cluster, String node, Consumer<String> progress, Consumer<Throwable> onFailure) {
     return Thread.ofPlatform()
         .start(
             () -> {
@@ -290,9 +290,10 @@ class RejoinTest {
                       UnaryOperator.identity(),
                       new PeriodicTasks(),
                       true)) {
+                host.onBroken(onFailure);
                 host.catchUp(others -> List.of(), progress);
               } catch (Exception e) {
-                failures.add(e);
+                onFailure.accept(e);
               }
             });
   }

@@ -7,14 +7,17 @@ import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.SnapshotsTest;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.testkit.FatalErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,10 +33,11 @@ class VoteFileTest {
       RaftStorageMetadata.valueOf(1_234, RaftPeerId.valueOf("n2"));
 
   @TempDir Path directory;
+  @AutoClose private final FatalErrors fatalErrors = new FatalErrors();
 
-  private VoteFile file(List<Throwable> failures) throws IOException {
+  private VoteFile file(Consumer<Throwable> onFailure) throws IOException {
     Files.createDirectories(path().getParent());
-    return VoteFile.open(path(), failures::add);
+    return VoteFile.open(path(), onFailure);
   }
 
   private Path path() {
@@ -42,16 +46,16 @@ class VoteFileTest {
 
   @Test
   void a_vote_is_read_as_it_was_written() throws Exception {
-    VoteFile votes = file(new ArrayList<>());
+    VoteFile votes = file(fatalErrors);
     assertThat(votes.getMetadata()).isEqualTo(RaftStorageMetadata.getDefault());
     votes.persist(VOTE);
     assertThat(VoteFile.read(path())).isEqualTo(VOTE);
-    assertThat(file(new ArrayList<>()).getMetadata()).isEqualTo(VOTE);
+    assertThat(file(fatalErrors).getMetadata()).isEqualTo(VOTE);
   }
 
   @Test
   void every_flipped_bit_and_every_truncation_is_detected() throws Exception {
-    file(new ArrayList<>()).persist(VOTE);
+    file(fatalErrors).persist(VOTE);
     byte[] good = Files.readAllBytes(path());
     for (int bit = 0; bit < good.length * 8; bit++) {
       byte[] bad = good.clone();
@@ -73,7 +77,7 @@ class VoteFileTest {
 
   @Test
   void the_file_of_another_group_is_rejected() throws Exception {
-    file(new ArrayList<>()).persist(VOTE);
+    file(fatalErrors).persist(VOTE);
     Path other = directory.resolve("other").resolve("current").resolve(VoteFile.NAME);
     Files.createDirectories(other.getParent());
     Files.copy(path(), other);
@@ -91,7 +95,7 @@ class VoteFileTest {
   @Test
   void after_a_failure_all_further_writes_are_rejected() throws Exception {
     List<Throwable> failures = new ArrayList<>();
-    VoteFile votes = file(failures);
+    VoteFile votes = file(failures::add);
     // A directory with the name of the temporary file, which cannot be replaced.
     Path temporary = path().resolveSibling(VoteFile.NAME + ".tmp");
     Files.createDirectories(temporary.resolve("in the way"));
