@@ -20,7 +20,11 @@ class BackupFileTest {
 
   @Test
   void a_backup_of_another_baseline_is_refused() throws Exception {
-    assertRefused("mailraft backup 1\nrecords", " was written by an earlier build");
+    assertRefused(
+        "mailraft backup " + (Baseline.NUMBER - 1) + "\nrecords",
+        " was written by an earlier build of Mailraft, whose formats this build cannot read"
+            + " (baseline %d instead of %d); restore it with the build that wrote it"
+                .formatted(Baseline.NUMBER - 1, Baseline.NUMBER));
     assertRefused(
         "mailraft backup " + (Baseline.NUMBER + 1) + "\n", " was written by a later build");
     assertRefused("mailraft backup x\n", " is not a backup");

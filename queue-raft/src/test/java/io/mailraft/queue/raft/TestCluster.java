@@ -32,6 +32,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /** Cluster of nodes with one group each, in this process, with real logs, databases and sockets. */
@@ -100,6 +101,12 @@ public final class TestCluster implements AutoCloseable {
   /** Adds an interceptor to the Raft ports of the nodes. */
   TestCluster withInterceptor(ServerInterceptor interceptor) {
     services = server -> server.intercept(interceptor);
+    return this;
+  }
+
+  /** Removes all methods of a service from the Raft ports of the nodes. */
+  TestCluster withoutService(String service) {
+    services = server -> server.addService(ServerServiceDefinition.builder(service).build());
     return this;
   }
 

@@ -15,6 +15,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests of the registered storages of other nodes. */
 class StorageMembershipTest {
@@ -74,19 +76,22 @@ class StorageMembershipTest {
     assertThat(reopened.state()).isEqualTo(StorageMembership.State.MEMBER);
   }
 
-  @Test
-  void a_storage_of_a_later_baseline_is_refused() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"-1, an earlier build", "1, a later build"})
+  void a_storage_of_another_baseline_is_refused(int difference, String writer) throws Exception {
     StorageMembership.checkBaseline(directory);
-    String text = "baseline=" + (Baseline.NUMBER + 1) + "\nunknown=1\n";
+    String text = "baseline=" + (Baseline.NUMBER + difference) + "\nunknown=1\n";
     CRC32C crc = new CRC32C();
     crc.update(text.getBytes(StandardCharsets.UTF_8));
     Files.writeString(
         directory.resolve(StorageMembership.NAME),
         "crc32c=%08x\n%s".formatted(crc.getValue(), text));
     assertThatThrownBy(() -> StorageMembership.checkBaseline(directory))
-        .hasMessageStartingWith(directory + " was written by a later build");
+        .hasMessageStartingWith(directory + " was written by " + writer)
+        .hasMessageContaining(
+            "(baseline %d instead of %d)", Baseline.NUMBER + difference, Baseline.NUMBER);
     assertThatThrownBy(() -> StorageMembership.open(directory))
-        .hasMessageStartingWith(directory + " was written by a later build");
+        .hasMessageStartingWith(directory + " was written by " + writer);
   }
 
   @Test
