@@ -17,6 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that clients of the last release can use the admin API, and that it states all roles.
  * {@code packaging/test-data} stores the API of a release.
+ *
+ * <p>Until 0.1.0, the API can change: {@code packaging/test-data baseline} raises the baseline,
+ * which counts as the last release.
  */
 class ApiCompatibilityTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -29,7 +32,7 @@ class ApiCompatibilityTest {
         .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
   }
 
-  /** Writes the file that {@code packaging/test-data} stores at a release. */
+  /** Writes the file that {@code packaging/test-data} stores. */
   private static void store(Map<String, String> api, Path directory) throws IOException {
     Files.write(
         Files.createDirectories(directory).resolve(FILE),
@@ -51,14 +54,23 @@ class ApiCompatibilityTest {
     return problems;
   }
 
+  /** {@code packaging/test-data} selects this test by its name, and stores the file. */
+  @Test
+  void the_api_of_this_version_can_be_kept_for_later_ones() throws Exception {
+    Map<String, String> current = ApiListing.of(ApiListing.files());
+    store(current, Path.of("target"));
+    assertThat(lastRelease(Path.of("target"))).isEqualTo(current);
+  }
+
   @Test
   void clients_of_the_last_release_can_use_the_api() throws Exception {
     Map<String, String> current = ApiListing.of(ApiListing.files());
-    store(current, Path.of("target"));
     List<String> problems = problems(lastRelease(RELEASES), current);
     if (!problems.isEmpty()) {
       fail(
-          "clients of the last release could not use the admin API; see docs/internals/format-changes.md:\n"
+          "clients of the last release could not use the admin API."
+              + " Until 0.1.0, the API can change: run \"packaging/test-data baseline\"."
+              + " After a release, follow docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
   }

@@ -7,7 +7,8 @@ package io.mailraft.api;
  */
 public final class Baseline {
   /**
-   * Final baseline. Lower numbers belong to development builds; later changes use format levels.
+   * Baseline of this build. Until 0.1.0, formats can change, and {@code packaging/test-data
+   * baseline} raises this number. Later changes use format levels.
    */
   public static final int NUMBER = 7;
 

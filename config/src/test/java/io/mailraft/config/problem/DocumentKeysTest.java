@@ -24,6 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Every key and value of the cluster document that is newer than the last release has its format
  * level. {@code packaging/test-data} stores the keys of a release.
+ *
+ * <p>Until 0.1.0, keys can change: {@code packaging/test-data baseline} raises the baseline, which
+ * counts as the last release.
  */
 final class DocumentKeysTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -78,15 +81,24 @@ final class DocumentKeysTest {
     return problems;
   }
 
+  /** {@code packaging/test-data} selects this test by its name, and stores the file. */
+  @Test
+  void the_keys_of_this_version_can_be_kept_for_later_ones() throws Exception {
+    Set<String> known = ClusterDocumentYaml.keys();
+    Path file = Files.createDirectories(Path.of("target")).resolve("document-keys.txt");
+    Files.write(file, known);
+    assertThat(Files.readAllLines(file)).containsExactlyElementsOf(known);
+  }
+
   @Test
   void new_keys_and_words_declare_their_level() throws Exception {
     Set<String> known = ClusterDocumentYaml.keys();
-    // The next release copies this file with packaging/test-data.
-    Files.write(Files.createDirectories(Path.of("target")).resolve("document-keys.txt"), known);
     List<String> problems = problems(known, lastRelease(RELEASES).orElseThrow());
     if (!problems.isEmpty()) {
       fail(
-          "older nodes would not understand the cluster document; see docs/internals/format-changes.md:\n"
+          "older nodes would not understand the cluster document."
+              + " Until 0.1.0, keys can change: run \"packaging/test-data baseline\"."
+              + " After a release, follow docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
   }

@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.mailraft.api.link.ChecksumAnswer;
 import io.mailraft.api.log.Entry;
@@ -35,7 +36,10 @@ import org.junit.jupiter.api.Test;
  * (I8). Until the format level rises, apply must not write anything else.
  *
  * <p>The logs consist of random records of all kinds. Each run writes those of this version, with
- * their checksums, and {@code packaging/test-data} stores them at a release.
+ * their checksums, and {@code packaging/test-data} stores them.
+ *
+ * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
+ * which counts as the last release.
  */
 @Tag("slow")
 class ReleasedLogTest {
@@ -45,15 +49,23 @@ class ReleasedLogTest {
 
   @Test
   void i8_the_control_group_has_the_rows_of_the_last_release() throws Exception {
-    check("log-control.gz", ControlStateMachine::new, StateMachineFuzzTest::controlRecord);
+    checkReleased("log-control.gz", ControlStateMachine::new);
   }
 
   @Test
   void i8_a_shard_has_the_rows_of_the_last_release() throws Exception {
-    check("log-shard.gz", () -> new ShardStateMachine(0), StateMachineFuzzTest::shardRecord);
+    checkReleased("log-shard.gz", () -> new ShardStateMachine(0));
   }
 
-  private static void check(
+  /** {@code packaging/test-data} selects this test by its name, and stores the files. */
+  @Test
+  void i8_the_logs_of_this_version_can_be_kept_for_later_ones() throws Exception {
+    writeAndCheck("log-control.gz", ControlStateMachine::new, StateMachineFuzzTest::controlRecord);
+    writeAndCheck(
+        "log-shard.gz", () -> new ShardStateMachine(0), StateMachineFuzzTest::shardRecord);
+  }
+
+  private static void writeAndCheck(
       String name,
       Supplier<ReplicatedState> stateMachines,
       BiFunction<FuzzedRecords, ReadView, Optional<Record>> nextRecord)
@@ -64,11 +76,20 @@ class ReleasedLogTest {
     assertThat(differing(present, () -> new ChangedApply(stateMachines.get())))
         .as("logs in which a seeded change of apply is found")
         .isNotEmpty();
-    assertThat(differing(RELEASES.resolve(name), stateMachines))
+  }
+
+  private static void checkReleased(String name, Supplier<ReplicatedState> stateMachines) {
+    // After a change of formats, parsing or apply can also throw.
+    assertThatCode(
+            () ->
+                assertThat(differing(RELEASES.resolve(name), stateMachines))
+                    .as("logs with another checksum")
+                    .isEmpty())
         .as(
-            "logs after which replicas of the last release and of this version would differ; see"
-                + " docs/internals/format-changes.md")
-        .isEmpty();
+            "replicas of the last release and of this version would differ."
+                + " Until 0.1.0, formats can change: run \"packaging/test-data baseline\"."
+                + " After a release, follow docs/internals/format-changes.md")
+        .doesNotThrowAnyException();
   }
 
   /** Writes the format level, the number of logs, and each log with its checksum. */

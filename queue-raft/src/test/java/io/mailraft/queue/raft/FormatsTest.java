@@ -35,6 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that every field, record kind and enum value that is newer than the last release declares
  * its format level, and that released ones have not changed. {@code packaging/test-data} stores the
  * formats of a release.
+ *
+ * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
+ * which counts as the last release.
  */
 class FormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -54,9 +57,9 @@ class FormatsTest {
     return Optional.empty();
   }
 
-  /** Writes the file that {@code packaging/test-data} stores at a release. */
-  private static void store(Path directory) throws IOException {
-    Files.write(
+  /** Writes the file that {@code packaging/test-data} stores. */
+  private static Path store(Path directory) throws IOException {
+    return Files.write(
         Files.createDirectories(directory).resolve("formats-" + Formats.LEVEL + ".txt"),
         FormatListing.current().keySet());
   }
@@ -86,15 +89,24 @@ class FormatsTest {
     return line.substring(0, line.indexOf(' '));
   }
 
+  /** {@code packaging/test-data} selects this test by its name, and stores the file. */
+  @Test
+  void the_formats_of_this_version_can_be_kept_for_later_ones() throws Exception {
+    Path file = store(Path.of("target"));
+    assertThat(Files.readAllLines(file))
+        .containsExactlyElementsOf(FormatListing.current().keySet());
+  }
+
   @Test
   void new_fields_declare_their_level_and_released_fields_do_not_change() throws Exception {
     Map<String, Integer> current = FormatListing.current();
-    store(Path.of("target"));
     Release release = lastRelease(RELEASES).orElseThrow();
     List<String> problems = problems(current, release);
     if (!problems.isEmpty()) {
       fail(
-          "replicas of different versions would differ; see docs/internals/format-changes.md:\n"
+          "replicas of different versions would differ."
+              + " Until 0.1.0, formats can change: run \"packaging/test-data baseline\"."
+              + " After a release, follow docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
     assertThat(Formats.LEVEL).isGreaterThanOrEqualTo(Collections.max(current.values()));

@@ -1,6 +1,7 @@
 package io.mailraft.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.UnreachableException;
@@ -47,6 +48,9 @@ import picocli.CommandLine.Help.Ansi;
  *
  * <p>The archives {@code data-VERSION.zip} contain the data directory of a killed node and the list
  * of its open deliveries. {@code packaging/test-data} writes them.
+ *
+ * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
+ * which counts as the last release.
  */
 @Tag("slow")
 class ReleasedDataTest {
@@ -89,11 +93,17 @@ class ReleasedDataTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void i2_this_version_delivers_the_mail_of_a_release(Path archive) throws Exception {
-    replay(archive);
+  void i2_this_version_delivers_the_mail_of_a_release(Path archive) {
+    assertThatCode(() -> replay(archive))
+        .as(
+            "this version must deliver the mail in %s."
+                + " Until 0.1.0, formats can change: after a change, run \"packaging/test-data baseline\"."
+                + " After a release, follow docs/internals/format-changes.md",
+            archive)
+        .doesNotThrowAnyException();
   }
 
-  /** Writes the archive of this version, which packaging/test-data stores at a release. */
+  /** {@code packaging/test-data} selects this test by its name, and stores the archive. */
   @Test
   void i2_the_data_of_this_version_can_be_kept_for_later_ones() throws Exception {
     Path archive = Path.of("target/released-data.zip");
