@@ -24,12 +24,15 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 
 /**
@@ -243,13 +246,21 @@ public final class StatisticsCollector {
       Optional<Row<StoredCountPositions>> positions, List<Long> next, List<EntryChange> changes)
       throws QueueException {
     List<EntryChange> all = new ArrayList<>(changes);
-    all.add(
-        POSITIONS.put(
-            KEY,
-            StoredCountPositions.newBuilder().addAllNextIndexes(next).build(),
-            positions.map(Row::revision).orElse(0L)));
-    recentBytes += all.stream().mapToLong(EntryChange::getSerializedSize).sum();
+    all.add(positionsChange(positions, next));
+    recentBytes += bytes(all);
     return entries.write(all);
+  }
+
+  private static EntryChange positionsChange(
+      Optional<Row<StoredCountPositions>> positions, List<Long> next) {
+    return POSITIONS.put(
+        KEY,
+        StoredCountPositions.newBuilder().addAllNextIndexes(next).build(),
+        positions.map(Row::revision).orElse(0L));
+  }
+
+  private static long bytes(List<EntryChange> changes) {
+    return changes.stream().mapToLong(EntryChange::getSerializedSize).sum();
   }
 
   /** Deletes the counted rows of the shards that have a leader. */
@@ -322,14 +333,44 @@ public final class StatisticsCollector {
           "this cluster has counted real mail; samples need a new one");
     }
     entries.put(CountStore.NAMESPACE, CountStore.SAMPLE, StoredCounts.getDefaultInstance());
-    for (Map.Entry<Long, List<SampleStatistics>> hour : byHour.entrySet()) {
-      entries.commit(
-          () -> {
-            Hour counts = new Hour();
-            hour.getValue().forEach(sample -> counts.add(CountMessages.tally(sample)));
-            return changes(hour.getKey(), counts);
-          });
+    while (!byHour.isEmpty()) {
+      byHour.headMap(writeFirstHours(byHour) + 1).clear();
     }
     runsUntilTidy = 0;
+  }
+
+  /**
+   * Adds as many hours of samples as fit into one write, because each write waits for a majority.
+   * Returns the last of these hours.
+   */
+  private long writeFirstHours(SortedMap<Long, List<SampleStatistics>> byHour)
+      throws QueueException {
+    AtomicLong lastHour = new AtomicLong();
+    entries.commit(
+        () -> {
+          Optional<Row<StoredCountPositions>> positions = positions();
+          // Otherwise the leader could store the sum of a day that lacks these hours.
+          List<EntryChange> all =
+              new ArrayList<>(List.of(positionsChange(positions, nextIndexes(positions))));
+          Set<String> keys = new HashSet<>();
+          long bytes = bytes(all);
+          for (Map.Entry<Long, List<SampleStatistics>> hour : byHour.entrySet()) {
+            Hour counts = new Hour();
+            hour.getValue().forEach(sample -> counts.add(CountMessages.tally(sample)));
+            List<EntryChange> changes = changes(hour.getKey(), counts);
+            bytes += bytes(changes);
+            // Hours can share the entries of their day. The later hour must read the changed
+            // entries.
+            boolean overlaps = changes.stream().map(EntryChange::getKey).anyMatch(keys::contains);
+            if (overlaps || (bytes > KeyValueStore.WRITE_MAX && !keys.isEmpty())) {
+              break;
+            }
+            changes.forEach(change -> keys.add(change.getKey()));
+            all.addAll(changes);
+            lastHour.set(hour.getKey());
+          }
+          return all;
+        });
+    return lastHour.get();
   }
 }

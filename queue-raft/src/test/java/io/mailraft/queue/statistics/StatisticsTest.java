@@ -13,6 +13,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.replica.KeyValueStore;
@@ -185,6 +186,37 @@ class StatisticsTest {
     }
     assertThat(View.ALL.stream().mapToInt(View::bytesMax).sum())
         .isLessThan(KeyValueStore.WRITE_MAX);
+  }
+
+  /** Returns one delivery for each of some accounts in each of 24 hours. */
+  private List<SampleStatistics> hourlySamples(Duration age, int accounts) {
+    return IntStream.range(0, 24 * accounts)
+        .mapToObj(n -> sample(age.plusHours(n % 24), "a".repeat(100) + n / 24 + ":1", "mx.a", 1))
+        .toList();
+  }
+
+  private List<Long> revisionsOfHours() {
+    return queue.entries().list(CountStore.NAMESPACE, View.TOTAL.prefix(), "", 100).stream()
+        .filter(row -> row.key().contains("T"))
+        .map(Row::revision)
+        .distinct()
+        .toList();
+  }
+
+  @Test
+  void samples_of_many_hours_share_one_write() throws Exception {
+    queue.addSampleStatistics(hourlySamples(DAY, 1));
+    assertThat(revisionsOfHours()).hasSize(1);
+    assertThat(delivered(read(by("receiver")))).containsExactly("mx.a 24");
+  }
+
+  @Test
+  void samples_count_once_if_they_exceed_a_write_or_share_the_entry_of_an_old_day()
+      throws Exception {
+    queue.addSampleStatistics(hourlySamples(DAY, 250));
+    assertThat(revisionsOfHours()).hasSizeGreaterThan(1);
+    queue.addSampleStatistics(hourlySamples(DAY.multipliedBy(100), 1));
+    assertThat(delivered(read(by("receiver")))).containsExactly("mx.a 6024");
   }
 
   @Test
