@@ -7,31 +7,46 @@ import io.mailraft.api.admin.AddDkimKeyRequest;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddSampleStatisticsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.CreateLoginRequest;
 import io.mailraft.api.admin.DkimKeyInfo;
 import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.admin.ListDeliveriesRequest;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.cluster.SampleFigures.Customer;
+import io.mailraft.testkit.PeerCertificate;
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.security.KeyPairGenerator;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Three nodes with sample figures, live mail and an incident, for a look at the web console. */
 public final class ConsoleDemo implements AutoCloseable {
@@ -39,8 +54,27 @@ public final class ConsoleDemo implements AutoCloseable {
   public static final String RECIPIENT = "ada@office.example";
 
   private static final int NODES = 3;
-  private static final int DAYS_PER_LINE = 3;
+  private static final int DAYS_PER_LINE = 10;
+  private static final int SPAM_REFUSALS = 3;
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /** With so little mail, the optimizing compiler only takes CPU time from the start. */
+  private static final String ONE_COMPILER = "-XX:TieredStopAtLevel=1";
+
+  /** Avoids full garbage collections while a node loads its classes. */
+  private static final String CLASS_SPACE = "-XX:MetaspaceSize=192m";
+
+  /** The block and the alert last as long as a document allows, so that the visitor ends them. */
+  private static final String SETTINGS =
+      """
+      blocklistPause: 30d
+      senders: { automation: [{ when: unknown_recipients, do: alert, for: 30d }] }
+      receivers:
+        university.example: { rate: 6/minute }
+      deliveryLog: { enabled: true }
+      notifications: { default: [] }
+      """;
 
   /** Of 100 recipients of the careless account, and of any account. */
   private static final int UNKNOWN_PERCENT = 16;
@@ -48,6 +82,7 @@ public final class ConsoleDemo implements AutoCloseable {
   private static final int FULL_PERCENT = 2;
   private static final int RECIPIENTS = 100_000;
   private static final int TXT_CHARS_MAX = 255;
+  private static final int DKIM_KEY_BITS = 2048;
 
   private final DemoReceivers receivers;
   private final LocalCluster cluster;
@@ -65,7 +100,10 @@ public final class ConsoleDemo implements AutoCloseable {
     String dns = "dns: { servers: [\"127.0.0.1:%d\"] }".formatted(receivers.dns().port());
     this.cluster =
         LocalCluster.create(
-            LocalCluster.Options.of(NODES, receivers.sinkPort()).withSettings(dns).withKeep(keep));
+            LocalCluster.Options.of(NODES, receivers.sinkPort())
+                .withSettings(dns)
+                .withJavaOptions(ONE_COMPILER, CLASS_SPACE)
+                .withKeep(keep));
   }
 
   /** Returns the nodes. */
@@ -74,57 +112,178 @@ public final class ConsoleDemo implements AutoCloseable {
   }
 
   /**
-   * Starts the nodes, and creates zones, accounts and figures.
+   * Starts the nodes, and creates zones, accounts, figures and the incident. Returns when the
+   * console shows all of them.
    *
-   * @param progress receives a line for each step
+   * @param lines receives a line for each step, and every few seconds during a long step
+   * @throws TimeoutException if a node or a part of the incident is missing; the message names it
    */
-  public void start(Consumer<String> progress)
+  public void start(Consumer<String> lines)
       throws IOException, InterruptedException, TimeoutException, AdminException {
-    progress.accept("Starting three nodes in " + cluster.directory());
-    cluster.startAll(TIMEOUT);
-    try (AdminClient admin = cluster.nodes().getFirst().adminClient()) {
-      // Otherwise the alert would begin with a part of the figures.
-      apply(admin, "senders: { automation: [{ when: unknown_recipients, do: nothing }] }\n");
-      Map<String, String> ids = new HashMap<>();
-      for (Customer customer : SampleFigures.CUSTOMERS) {
-        ids.put(customer.account(), addAccount(admin, customer));
-      }
-      progress.accept("Adding " + SampleFigures.DAYS + " days of sample figures");
-      // The figures belong to days of the calendar.
-      SampleFigures figures = new SampleFigures(Instant.now());
-      for (int daysAgo = SampleFigures.DAYS; daysAgo > 0; daysAgo--) {
-        admin.call(
-            StatisticsGrpc.getAddSampleStatisticsMethod(),
-            AddSampleStatisticsRequest.newBuilder()
-                .addAllSamples(figures.day(daysAgo, ids))
-                .build(),
-            TIMEOUT);
-        int days = SampleFigures.DAYS - daysAgo + 1;
-        if (days % DAYS_PER_LINE == 0) {
-          progress.accept(days + " of " + SampleFigures.DAYS + " days added");
+    try (DemoProgress progress = new DemoProgress(lines, SILENCE_MAX)) {
+      progress.begin("Starting three nodes in " + cluster.directory());
+      cluster.startAll(TIMEOUT);
+      // A follower would wait for the next heartbeat after each write, to apply it.
+      try (AdminClient admin = cluster.awaitLeader("control", TIMEOUT).adminClient()) {
+        progress.begin("Creating zones, accounts and DKIM keys");
+        // Until the block, this zone has one source, so that its mail cannot leave from another
+        // one.
+        Map<String, List<String>> firstPools = new HashMap<>(SampleFigures.POOLS);
+        firstPools.put(SampleFigures.CARELESS.zone(), List.of(SampleFigures.BLOCKED_SOURCE));
+        apply(admin, firstPools);
+        String dkimKey = generateDkimKey();
+        Map<String, String> ids = new HashMap<>();
+        for (Customer customer : SampleFigures.CUSTOMERS) {
+          ids.put(customer.account(), addAccount(admin, customer, dkimKey));
         }
+        // A cluster accepts samples only before its first mail.
+        addFigures(admin, ids, progress);
+        progress.begin("Sending the mail that causes the incident");
+        sendRequired(SampleFigures.CUSTOMERS.getFirst(), RECIPIENT, "Your order 1042 has shipped");
+        causeBlock(admin);
+        apply(admin, SampleFigures.POOLS);
       }
-      apply(admin, "");
+      progress.begin("Checking the incident");
+      checkIncident();
     }
-    send(SampleFigures.CUSTOMERS.getFirst(), RECIPIENT, "Your order 1042 has shipped");
+    lines.accept("Ready: a receiver has blocked an address, and an account has an alert");
   }
 
-  private void apply(AdminClient admin, String more) throws AdminException {
+  /** Waits until the node of the link has all parts of the incident. */
+  private void checkIncident() throws InterruptedException, TimeoutException {
+    try (AdminClient admin = cluster.nodes().getFirst().adminClient()) {
+      awaitState(admin, RECIPIENT, "delivered");
+      awaitBlock(admin);
+      String account = SampleFigures.CARELESS.account();
+      awaitAction(
+          admin,
+          "account " + account + " has an alert",
+          action ->
+              action.getAccount().equals(account)
+                  && action.getCategory().equals("unknown_recipients"));
+    }
+  }
+
+  private static void addFigures(AdminClient admin, Map<String, String> ids, DemoProgress progress)
+      throws AdminException {
+    // The figures belong to days of the calendar.
+    SampleFigures figures = new SampleFigures(Instant.now());
+    for (int day = 0; day < SampleFigures.DAYS; day++) {
+      if (day % DAYS_PER_LINE == 0) {
+        progress.begin(
+            "Adding sample figures: days %d to %d of %d"
+                .formatted(day + 1, day + DAYS_PER_LINE, SampleFigures.DAYS));
+      }
+      admin.call(
+          StatisticsGrpc.getAddSampleStatisticsMethod(),
+          AddSampleStatisticsRequest.newBuilder()
+              .addAllSamples(figures.day(SampleFigures.DAYS - day, ids))
+              .build(),
+          TIMEOUT);
+    }
+  }
+
+  /**
+   * Lets one receiver refuse some mail as spam, and then report a blocklist. Afterwards the
+   * receiver accepts mail again, as if the address were delisted. So the block does not return
+   * after the visitor has ended it.
+   */
+  private void causeBlock(AdminClient admin) throws InterruptedException, TimeoutException {
+    Customer sender = SampleFigures.CARELESS;
+    receivers.beginRefusals("550 5.7.1 Message rejected as spam");
+    for (int i = 1; i <= SPAM_REFUSALS; i++) {
+      String recipient = "reader" + i + "@" + SampleFigures.BLOCKING_DOMAIN;
+      sendRequired(sender, recipient, subject(sender));
+      awaitState(admin, recipient, "bounced");
+    }
+    String source = SampleFigures.BLOCKED_SOURCE;
+    receivers.beginRefusals(
+        "554 5.7.1 Client host [" + source + "] blocked using dnsbl.example.net");
+    sendRequired(sender, "reader@" + SampleFigures.BLOCKING_DOMAIN, subject(sender));
+    awaitBlock(admin);
+    receivers.endRefusals();
+  }
+
+  private static void awaitBlock(AdminClient admin) throws InterruptedException, TimeoutException {
+    String source = SampleFigures.BLOCKED_SOURCE;
+    awaitAction(
+        admin,
+        "source " + source + " is paused for " + SampleFigures.BLOCKING_RECEIVER,
+        action -> action.getAction().equals("pause_source") && action.getSource().equals(source));
+  }
+
+  private static void awaitState(AdminClient admin, String recipient, String state)
+      throws InterruptedException, TimeoutException {
+    ListDeliveriesRequest request =
+        ListDeliveriesRequest.newBuilder()
+            .setSelection(Selection.newBuilder().addRecipients(recipient).addStates(state))
+            .build();
+    await(
+        "the message to " + recipient + " is " + state,
+        () ->
+            admin
+                    .call(QueueAdminGrpc.getListDeliveriesMethod(), request, TIMEOUT)
+                    .getDeliveriesCount()
+                > 0);
+  }
+
+  private static void awaitAction(AdminClient admin, String what, Predicate<AutomaticAction> wanted)
+      throws InterruptedException, TimeoutException {
+    await(
+        what,
+        () ->
+            admin
+                .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), TIMEOUT)
+                .getActionsList()
+                .stream()
+                .anyMatch(wanted));
+  }
+
+  /** Condition whose check calls a node. */
+  @FunctionalInterface
+  private interface NodeCondition {
+    boolean holds() throws AdminException, IOException, InterruptedException;
+  }
+
+  /** Waits for a condition. Repeats failed calls, because a busy machine can cause an election. */
+  private static void await(String what, NodeCondition condition)
+      throws InterruptedException, TimeoutException {
+    AtomicReference<String> lastError = new AtomicReference<>("");
+    try {
+      Await.until(
+          TIMEOUT,
+          what,
+          () -> {
+            try {
+              return condition.holds();
+            } catch (AdminException | IOException e) {
+              lastError.set("; last error: " + e);
+              return false;
+            }
+          });
+    } catch (TimeoutException e) {
+      throw new TimeoutException(
+          "cannot create the incident of the demo: %s%s; run the demo with --keep, and read the logs of the nodes"
+              .formatted(e.getMessage(), lastError.get()));
+    }
+  }
+
+  private void apply(AdminClient admin, Map<String, List<String>> pools) throws AdminException {
     admin.call(
         DocumentsGrpc.getApplyDocumentMethod(),
         ApplyDocumentRequest.newBuilder()
-            .setYaml(document() + more)
+            .setYaml(zones(pools) + SETTINGS)
             .setAuthor("demo")
             .setComment("settings of the demo")
             .build(),
         TIMEOUT);
   }
 
-  private String document() {
+  private String zones(Map<String, List<String>> pools) {
     StringBuilder yaml =
         new StringBuilder(
             "zones:\n  default: { host: 127.0.0.1, port: %d }\n".formatted(receivers.sinkPort()));
-    new TreeMap<>(SampleFigures.POOLS)
+    new TreeMap<>(pools)
         .forEach(
             (zone, pool) -> {
               yaml.append("  ").append(zone).append(":\n    pool:\n");
@@ -134,12 +293,25 @@ public final class ConsoleDemo implements AutoCloseable {
                         .formatted(source, DemoReceivers.name(source), receivers.proxyPort()));
               }
             });
-    return yaml
-        + "receivers:\n  university.example: { rate: 6/minute }\ndeliveryLog: { enabled: true }\nnotifications: { default: [] }\n";
+    return yaml.toString();
+  }
+
+  /** Returns a private key as PEM. All domains share it, because each RSA key can take seconds. */
+  private String generateDkimKey() throws IOException {
+    try {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+      generator.initialize(DKIM_KEY_BITS);
+      byte[] key = generator.generateKeyPair().getPrivate().getEncoded();
+      return Files.readString(
+          PeerCertificate.pem(cluster.directory(), "dkim.key", "PRIVATE KEY", key));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has RSA", e);
+    }
   }
 
   /** Creates an account with an API key and a DKIM key, and returns its id. */
-  private String addAccount(AdminClient admin, Customer customer) throws AdminException {
+  private String addAccount(AdminClient admin, Customer customer, String dkimKey)
+      throws AdminException {
     AccountInfo.Builder account =
         AccountInfo.newBuilder()
             .setName(customer.account())
@@ -160,7 +332,11 @@ public final class ConsoleDemo implements AutoCloseable {
     DkimKeyInfo dkim =
         admin.call(
             DkimKeysGrpc.getAddDkimKeyMethod(),
-            AddDkimKeyRequest.newBuilder().setDomain(customer.domain()).build(),
+            AddDkimKeyRequest.newBuilder()
+                .setDomain(customer.domain())
+                .setSelector("demo")
+                .setPrivateKey(dkimKey)
+                .build(),
             TIMEOUT);
     receivers
         .dns()
@@ -194,11 +370,20 @@ public final class ConsoleDemo implements AutoCloseable {
           customer.equals(SampleFigures.CARELESS) && percent >= 100 - UNKNOWN_PERCENT;
       String local =
           isUnknown ? DemoReceivers.UNKNOWN : percent < FULL_PERCENT ? DemoReceivers.FULL : "user";
-      send(
-          customer,
-          local + random.nextInt(RECIPIENTS) + "@" + domain(),
-          "Sample message: " + customer.tag());
+      String recipient = local + random.nextInt(RECIPIENTS) + "@" + domain();
+      NodeProcess node = cluster.nodes().get(random.nextInt(NODES));
+      try {
+        http.send(
+            request(node, customer, recipient, subject(customer)).build(),
+            HttpResponse.BodyHandlers.discarding());
+      } catch (IOException _) {
+        // The visitor has stopped this node.
+      }
     }
+  }
+
+  private static String subject(Customer customer) {
+    return "Sample message: " + customer.tag();
   }
 
   private String domain() {
@@ -212,25 +397,35 @@ public final class ConsoleDemo implements AutoCloseable {
     return SampleFigures.DOMAINS.getFirst().getKey();
   }
 
-  private void send(Customer customer, String recipient, String subject)
-      throws InterruptedException {
-    NodeProcess node = cluster.nodes().get(random.nextInt(NODES));
+  /** Sends a message that the incident needs, and repeats the request until it is accepted. */
+  private void sendRequired(Customer customer, String recipient, String subject)
+      throws InterruptedException, TimeoutException {
+    HttpRequest request =
+        request(cluster.nodes().getFirst(), customer, recipient, subject)
+            .header("Idempotency-Key", recipient)
+            .build();
+    await(
+        "the message to " + recipient + " is accepted",
+        () -> {
+          HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+          if (response.statusCode() != HttpURLConnection.HTTP_ACCEPTED) {
+            throw new IOException("HTTP status " + response.statusCode() + ": " + response.body());
+          }
+          return true;
+        });
+  }
+
+  private HttpRequest.Builder request(
+      NodeProcess node, Customer customer, String recipient, String subject) {
     String body =
         "{\"from\": \"mail@%s\", \"to\": \"%s\", \"subject\": \"%s\", \"text\": \"A message of the demo.\", \"tags\": [\"%s\"]}"
             .formatted(customer.domain(), recipient, subject, customer.tag());
-    HttpRequest request =
-        HttpRequest.newBuilder(
-                URI.create("http://127.0.0.1:" + node.http().getPort() + "/v1/messages"))
-            .header("Authorization", "Bearer " + keys.get(customer.account()))
-            .header("Content-Type", "application/json")
-            .timeout(TIMEOUT)
-            .POST(HttpRequest.BodyPublishers.ofString(body))
-            .build();
-    try {
-      http.send(request, HttpResponse.BodyHandlers.discarding());
-    } catch (IOException _) {
-      // The visitor has stopped this node.
-    }
+    return HttpRequest.newBuilder(
+            URI.create("http://127.0.0.1:" + node.http().getPort() + "/v1/messages"))
+        .header("Authorization", "Bearer " + keys.get(customer.account()))
+        .header("Content-Type", "application/json")
+        .timeout(TIMEOUT)
+        .POST(HttpRequest.BodyPublishers.ofString(body));
   }
 
   @Override

@@ -11,9 +11,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Optional;
 
 /**
  * The Internet of the demo, on loopback: a name server, and a proxy that leads connections to all
@@ -30,13 +28,11 @@ final class DemoReceivers implements AutoCloseable {
   private static final int PROXY_HEAD_BYTES = 14;
 
   private static final int BACKLOG = 100;
-  private static final int SPAM_REFUSALS = 3;
 
   private final FakeDnsServer dns = FakeDnsServer.start();
   private final ServerSocket proxy =
       new ServerSocket(0, BACKLOG, InetAddress.ofLiteral("127.0.0.1"));
-  private final Map<Long, String> clientNames = new ConcurrentHashMap<>();
-  private final AtomicInteger refusals = new AtomicInteger();
+  private volatile Optional<String> refusal = Optional.empty();
   private final SmtpSink sink =
       SmtpSink.start(SmtpSink.Options.of(_ -> {}).withScript(this::answer));
 
@@ -69,30 +65,24 @@ final class DemoReceivers implements AutoCloseable {
     return sink.port();
   }
 
-  /**
-   * One receiver refuses some mail of one source as spam, and then reports a blocklist. It does so
-   * once, as if the address were removed afterwards. So the block can be ended.
-   */
+  /** Makes {@link SampleFigures#BLOCKING_RECEIVER} refuse all recipients with a reply. */
+  void beginRefusals(String reply) {
+    refusal = Optional.of(reply);
+  }
+
+  /** Makes that receiver accept mail again. */
+  void endRefusals() {
+    refusal = Optional.empty();
+  }
+
   private SinkAction answer(SessionPoint point) {
-    if (point.stage() == SessionStage.EHLO && refusals.get() <= SPAM_REFUSALS) {
-      clientNames.put(point.connection(), point.argument());
-    }
     if (point.stage() != SessionStage.RCPT) {
       return SinkAction.PROCEED;
     }
     String recipient = point.argument();
-    String host = "mx." + recipient.substring(recipient.indexOf('@') + 1);
-    if (host.equals(SampleFigures.BLOCKING_RECEIVER)
-        && name(SampleFigures.BLOCKED_SOURCE).equals(clientNames.get(point.connection()))) {
-      int earlier = refusals.getAndIncrement();
-      if (earlier < SPAM_REFUSALS) {
-        return SinkAction.reply("550 5.7.1 Message rejected as spam");
-      } else if (earlier == SPAM_REFUSALS) {
-        return SinkAction.reply(
-            "554 5.7.1 Client host ["
-                + SampleFigures.BLOCKED_SOURCE
-                + "] blocked using dnsbl.example.net");
-      }
+    Optional<String> reply = refusal;
+    if (reply.isPresent() && recipient.endsWith("@" + SampleFigures.BLOCKING_DOMAIN)) {
+      return SinkAction.reply(reply.get());
     }
     if (recipient.startsWith(UNKNOWN)) {
       return SinkAction.reply("550 5.1.1 No such user here");

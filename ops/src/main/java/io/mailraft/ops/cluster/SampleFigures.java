@@ -20,8 +20,10 @@ import java.util.stream.LongStream;
 final class SampleFigures {
   static final int DAYS = 30;
 
+  static final String BLOCKING_DOMAIN = "bigmail.example";
+
   /** Receiver that refuses {@link #BLOCKED_SOURCE}. */
-  static final String BLOCKING_RECEIVER = "mx.bigmail.example";
+  static final String BLOCKING_RECEIVER = "mx." + BLOCKING_DOMAIN;
 
   static final String BLOCKED_SOURCE = "192.0.2.21";
 
@@ -49,7 +51,7 @@ final class SampleFigures {
    */
   static final List<Map.Entry<String, Double>> DOMAINS =
       List.of(
-          Map.entry("bigmail.example", 0.38),
+          Map.entry(BLOCKING_DOMAIN, 0.38),
           Map.entry("webmail.example", 0.27),
           Map.entry("office.example", 0.19),
           Map.entry("telecom.example", 0.11),

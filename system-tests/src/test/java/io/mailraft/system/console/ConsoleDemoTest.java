@@ -14,6 +14,8 @@ import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.CleanupStack;
 import java.nio.file.Files;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,24 +44,43 @@ class ConsoleDemoTest {
     assertThat(page.locator("dialog")).hasCount(0);
   }
 
+  private static void assertIncident(NodeProcess node) {
+    assertThat(CommandResult.of(node, "status").text())
+        .contains("source 192.0.2.21 paused", "account newsletter: alert");
+  }
+
   @Test
   void a_postmaster_finds_the_causes_and_ends_the_incident() throws Exception {
     ConsoleDemo demo = new ConsoleDemo(false);
     cleanupStack.push(demo::close);
-    demo.start(_ -> {});
+    List<String> progress = new CopyOnWriteArrayList<>();
+    demo.start(progress::add);
+    String loginLink = demo.loginLink();
     NodeProcess node = demo.cluster().node("n1");
+    assertIncident(node);
+    assertThat(String.join("\n", progress))
+        .containsSubsequence(
+            "Starting three nodes",
+            "Creating zones",
+            "days 1 to 10 of 30",
+            "days 21 to 30 of 30",
+            "Sending the mail",
+            "Checking the incident");
     Await.until(
         ClusterRun.TIMEOUT,
-        "the incident has begun",
+        "the other source of the pool delivers to the receiver",
         () -> {
           demo.sendMail();
-          String status = CommandResult.of(node, "status").text();
-          return status.contains("source 192.0.2.21 paused")
-              && status.contains("account newsletter: alert");
+          return CommandResult.of(
+                  node, "message", "list", "--source", "192.0.2.20", "--state", "delivered")
+              .text()
+              .contains("@bigmail.example");
         });
+    assertIncident(node);
+
     ConsoleBrowser console = ConsoleBrowser.open(node);
     cleanupStack.push(console::close);
-    console.signIn(demo.loginLink());
+    console.signIn(loginLink);
     Page page = console.page();
     assertThat(page.locator(".sample")).containsText("Sample data");
 
@@ -104,5 +125,6 @@ class ConsoleDemoTest {
     assertThat(page.locator(".problems li").first()).containsText("Node n3 is down");
     assertThat(page.locator("h1")).containsText("n3 is down");
     console.assertNoProblems();
+    assertThat(progress.getLast()).startsWith("Ready");
   }
 }
