@@ -67,8 +67,10 @@ public class RouterBenchmark {
       }
       ZoneRouting routing =
           new ZoneRouting(
-              Map.of("x-user-id", List.of("user-" + zone), "x-class-" + zone % 7, List.of(name)),List.of(),
-              senders,List.of(),
+              Map.of("x-user-id", List.of("user-" + zone), "x-class-" + zone % 7, List.of(name)),
+              List.of(),
+              senders,
+              List.of(),
               recipients,
               List.of(
                   Cidr.parse("10." + zone / 250 + "." + zone % 250 + ".0/24"),

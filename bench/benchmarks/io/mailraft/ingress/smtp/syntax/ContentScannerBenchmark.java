@@ -1,9 +1,8 @@
 package io.mailraft.ingress.smtp.syntax;
 
-import io.mailraft.config.node.BareNewline;
-
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.mailraft.config.node.BareNewline;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -47,7 +46,7 @@ public class ContentScannerBenchmark {
   @Benchmark
   public int scan(Blackhole sink) {
     int end =
-        new ContentScanner(true, LINE_BYTES_MAX,BareNewline.NORMALIZE)
+        new ContentScanner(true, LINE_BYTES_MAX, BareNewline.NORMALIZE)
             .scan(content, 0, content.length, (block, offset, count) -> sink.consume(count));
     if (end != content.length) {
       throw new IllegalStateException("the content ended at " + end + " of " + content.length);
