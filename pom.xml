@@ -18,6 +18,8 @@
 
   <!-- A module can depend only on modules above it. -->
   <modules>
+    <module>harness</module>
+    <module>build-tests</module>
     <module>api-proto</module>
     <module>config</module>
     <module>router</module>
@@ -41,7 +43,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- Commit for the version that a program reports, such as "+abc1234". ./mailraft and .ci/run set it. -->
+    <!-- Commit for the version that a program reports, such as "+abc1234". ./mailraft and packaging/build set it. -->
     <build.commit></build.commit>
     <maven.compiler.release>25</maven.compiler.release>
     <java.required>25</java.required>
@@ -116,16 +118,20 @@
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <resources-plugin.version>3.4.0</resources-plugin.version>
     <site-plugin.version>3.21.0</site-plugin.version>
-    <spotless-plugin.version>3.3.0</spotless-plugin.version>
-    <!-- Tests with this tag take up to minutes each. .ci/run sets another value; CONTRIBUTING.md describes the tags. -->
-    <mailraft.tests.excluded>long</mailraft.tests.excluded>
-    <!-- Test processes of a module. -->
-    <mailraft.tests.forks>1</mailraft.tests.forks>
-    <!-- The same for the quick build. Two modules run at the same time, and each process loads the same libraries again. -->
-    <mailraft.tests.quick.forks>1</mailraft.tests.quick.forks>
-    <mailraft.tests.heap>768m</mailraft.tests.heap>
     <surefire-plugin.version>3.5.4</surefire-plugin.version>
     <toolchains-plugin.version>3.2.0</toolchains-plugin.version>
+
+    <!-- Tiers of tests, separated by commas. CONTRIBUTING.md lists them. -->
+    <tier>default</tier>
+    <!-- Test processes of a module. With more than one, Surefire loads the test classes in Maven's JVM, which can be too old. -->
+    <mailraft.tests.forks>1</mailraft.tests.forks>
+    <mailraft.tests.forks.max>1</mailraft.tests.forks.max>
+    <!-- Whether the test classes of a module can run in one process at the same time. -->
+    <mailraft.tests.parallel>false</mailraft.tests.parallel>
+    <mailraft.tests.heap>768m</mailraft.tests.heap>
+    <!-- Ahead-of-time cache for the nodes of tests. The default tier starts too few nodes to gain from one. -->
+    <mailraft.tests.aot></mailraft.tests.aot>
+    <mailraft.unchecked.keep>false</mailraft.unchecked.keep>
   </properties>
 
   <dependencyManagement>
@@ -182,6 +188,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-queue-raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -562,6 +573,11 @@
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
       </dependency>
+      <dependency>
+        <groupId>com.google.googlejavaformat</groupId>
+        <artifactId>google-java-format</artifactId>
+        <version>${google-java-format.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -608,7 +624,6 @@
                 <!-- Maven resolves this jar even if it compiles no tests. -->
                 <skip>false</skip>
                 <excludes>
-                  <exclude>junit-platform.properties</exclude>
                   <exclude>logback-test.xml</exclude>
                 </excludes>
               </configuration>
@@ -745,12 +760,16 @@
           <compilerArgument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</compilerArgument>
           <compilerArgs>
             <!-- processing: no processor claims our annotations; requires-*: libraries name no stable modules;
-                 classfile: libraries refer to annotations that they do not ship. -->
-            <arg>-Xlint:all,-processing,-requires-automatic,-classfile</arg>
+                 classfile: libraries refer to annotations that they do not ship;
+                 path: a module that has only tests has no directory of main classes. -->
+            <arg>-Xlint:all,-processing,-requires-automatic,-classfile,-path</arg>
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+            <!-- The options of .mvn/jvm.config, for a compiler in its own process. -->
+            <arg>-J-XX:TieredStopAtLevel=1</arg>
+            <arg>-J-XX:+UseSerialGC</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -772,23 +791,27 @@
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <excludedGroups>${mailraft.tests.excluded}</excludedGroups>
           <forkCount>${mailraft.tests.forks}</forkCount>
           <systemPropertyVariables>
             <mailraft.root>${maven.multiModuleProjectDirectory}</mailraft.root>
+            <mailraft.tiers>${tier}</mailraft.tiers>
+            <junit.jupiter.execution.parallel.enabled>${mailraft.tests.parallel}</junit.jupiter.execution.parallel.enabled>
           </systemPropertyVariables>
+          <environmentVariables>
+            <!-- A minimal system sets no locale. Java could then not pass file names and arguments that are not ASCII. -->
+            <LC_ALL>C.UTF-8</LC_ALL>
+          </environmentVariables>
         </configuration>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- Compiles without static analysis and runs the fast tests only. -->
+    <!-- Compiles without static analysis. -->
     <profile>
       <id>quick</id>
       <properties>
-        <mailraft.tests.excluded>long | slow</mailraft.tests.excluded>
-        <spotless.check.skip>true</spotless.check.skip>
+        <mailraft.unchecked.keep>true</mailraft.unchecked.keep>
         <enforcer.skip>true</enforcer.skip>
       </properties>
       <build>
@@ -799,18 +822,105 @@
               <annotationProcessorPaths combine.self="override" />
               <compilerArgument combine.self="override" />
               <compilerArgs combine.self="override">
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-proc:none</arg>
               </compilerArgs>
             </configuration>
           </plugin>
           <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <forkCount>${mailraft.tests.quick.forks}</forkCount>
-            </configuration>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>mark-unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}/.mvn</directory>
+                      <includes>
+                        <include>unchecked-classes.txt</include>
+                      </includes>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Deletes the classes of a quick build, so that Error Prone and NullAway see all sources. -->
+    <profile>
+      <id>after-quick</id>
+      <activation>
+        <file>
+          <exists>${basedir}/target/unchecked-classes.txt</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>delete-unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <skip>${mailraft.unchecked.keep}</skip>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                    <!-- Last, in case the build is interrupted. -->
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>unchecked-classes.txt</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>named-tiers</id>
+      <activation>
+        <property>
+          <name>tier</name>
+        </property>
+      </activation>
+      <properties>
+        <mailraft.tests.aot>${project.build.directory}/nodes.aot</mailraft.tests.aot>
+      </properties>
+    </profile>
+    <!-- -Dtest=NAME finds a test in any tier. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <tier>all</tier>
+        <mailraft.tests.aot>${project.build.directory}/nodes.aot</mailraft.tests.aot>
+      </properties>
     </profile>
     <!-- Uses the classes of an earlier build as they are. .ci/run tests in several runs of Maven, but compiles only in the first one. -->
     <profile>
@@ -820,7 +930,7 @@
         <maven.main.skip>true</maven.main.skip>
         <maven.resources.skip>true</maven.resources.skip>
         <protobuf.skip>true</protobuf.skip>
-        <spotless.check.skip>true</spotless.check.skip>
+        <mailraft.unchecked.keep>true</mailraft.unchecked.keep>
       </properties>
       <build>
         <plugins>
@@ -834,43 +944,17 @@
         </plugins>
       </build>
     </profile>
-    <!-- The formatter parses with the compiler of the JVM that runs Maven, so it can only read Java 25 on 25. CI runs it there.
-         The compiler itself runs in that JVM too, which .mvn/jvm.config opens for Error Prone: warm, it needs much less time.
+    <!-- If Maven runs on JDK 25, the compiler runs in its JVM, which .mvn/jvm.config opens for Error Prone. A warm compiler is faster.
          The same file switches off the C2 compiler, which would take more time than it saves. -->
     <profile>
-      <id>format</id>
+      <id>maven-on-25</id>
       <activation>
         <jdk>[25,)</jdk>
       </activation>
       <properties>
         <mailraft.compiler.fork>false</mailraft.compiler.fork>
+        <mailraft.tests.forks.max>3</mailraft.tests.forks.max>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <version>${spotless-plugin.version}</version>
-            <configuration>
-              <java>
-                <!-- It also removes unused imports. -->
-                <googleJavaFormat>
-                  <version>${google-java-format.version}</version>
-                </googleJavaFormat>
-              </java>
-            </configuration>
-            <executions>
-              <execution>
-                <id>check</id>
-                <phase>validate</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

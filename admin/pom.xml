@@ -12,7 +12,7 @@
   <name>Mailraft: admin</name>
 
   <properties>
-    <mailraft.tests.forks>2</mailraft.tests.forks>
+    <mailraft.tests.forks>${mailraft.tests.forks.max}</mailraft.tests.forks>
   </properties>
 
   <dependencies>
@@ -162,6 +162,11 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-ingress</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

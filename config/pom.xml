@@ -24,6 +24,11 @@
       <groupId>org.snakeyaml</groupId>
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
 </project>

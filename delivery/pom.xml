@@ -11,6 +11,11 @@
   <artifactId>mailraft-delivery</artifactId>
   <name>Mailraft: delivery</name>
 
+  <properties>
+    <!-- The tests mostly wait for timeouts and rates. -->
+    <mailraft.tests.parallel>true</mailraft.tests.parallel>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.errorprone</groupId>
@@ -97,6 +102,11 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-mail</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

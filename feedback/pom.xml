@@ -11,10 +11,6 @@
   <artifactId>mailraft-feedback</artifactId>
   <name>Mailraft: feedback</name>
 
-  <properties>
-    <mailraft.tests.forks>2</mailraft.tests.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -122,6 +118,11 @@
     <dependency>
       <groupId>com.networknt</groupId>
       <artifactId>json-schema-validator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -12,7 +12,7 @@
   <name>Mailraft: ingress</name>
 
   <properties>
-    <mailraft.tests.forks>4</mailraft.tests.forks>
+    <mailraft.tests.forks>${mailraft.tests.forks.max}</mailraft.tests.forks>
   </properties>
 
   <dependencies>
@@ -141,6 +141,11 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-policy</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -12,8 +12,7 @@
   <name>Mailraft: node</name>
 
   <properties>
-    <mailraft.tests.forks>6</mailraft.tests.forks>
-    <mailraft.tests.quick.forks>2</mailraft.tests.quick.forks>
+    <mailraft.tests.forks>${mailraft.tests.forks.max}</mailraft.tests.forks>
   </properties>
 
   <dependencies>
@@ -140,6 +139,11 @@
     <dependency>
       <groupId>com.networknt</groupId>
       <artifactId>json-schema-validator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

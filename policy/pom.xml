@@ -11,10 +11,6 @@
   <artifactId>mailraft-policy</artifactId>
   <name>Mailraft: policy</name>
 
-  <properties>
-    <mailraft.tests.forks>2</mailraft.tests.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -112,6 +108,11 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-security</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -12,7 +12,7 @@
   <name>Mailraft: queue-raft</name>
 
   <properties>
-    <mailraft.tests.forks>4</mailraft.tests.forks>
+    <mailraft.tests.forks>${mailraft.tests.forks.max}</mailraft.tests.forks>
   </properties>
 
   <dependencies>
@@ -67,6 +67,11 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

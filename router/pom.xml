@@ -20,6 +20,11 @@
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
 </project>

@@ -11,10 +11,6 @@
   <artifactId>mailraft-security</artifactId>
   <name>Mailraft: security</name>
 
-  <properties>
-    <mailraft.tests.forks>2</mailraft.tests.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -86,6 +82,11 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

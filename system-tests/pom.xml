@@ -12,9 +12,9 @@
   <name>Mailraft: system-tests</name>
 
   <properties>
-    <!-- Several classes run in parallel in one process (junit-platform.properties), some with large messages. -->
+    <!-- The classes run in one process, so that they can share clusters. Some have large messages. -->
+    <mailraft.tests.parallel>true</mailraft.tests.parallel>
     <mailraft.tests.heap>1536m</mailraft.tests.heap>
-    <mailraft.tests.quick.forks>2</mailraft.tests.quick.forks>
   </properties>
 
   <dependencies>
@@ -73,6 +73,11 @@
       <artifactId>playwright</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -81,7 +86,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <mailraft.aot>${project.build.directory}/nodes.aot</mailraft.aot>
+            <mailraft.aot>${mailraft.tests.aot}</mailraft.aot>
+            <mailraft.tests.nodeProcesses>true</mailraft.tests.nodeProcesses>
           </systemPropertyVariables>
           <environmentVariables>
             <!-- Ryuk would need an image from a registry. The tests remove their containers themselves. -->

@@ -24,6 +24,11 @@
       <groupId>dnsjava</groupId>
       <artifactId>dnsjava</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
 </project>

@@ -11,6 +11,11 @@
   <artifactId>mailraft-torture</artifactId>
   <name>Mailraft: torture</name>
 
+  <properties>
+    <!-- The tests mostly wait for processes. -->
+    <mailraft.tests.parallel>true</mailraft.tests.parallel>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -27,6 +32,11 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -7,7 +7,6 @@ permissions:
   contents: read
 jobs:
   test:
-    uses: ./.github/workflows/run.yml
+    uses: ./.github/workflows/stages.yml
     with:
-      command: .ci/run long
-      timeout-minutes: 360
+      list: long

@@ -4,7 +4,6 @@ permissions:
   contents: read
 jobs:
   test:
-    uses: ./.github/workflows/run.yml
+    uses: ./.github/workflows/stages.yml
     with:
-      command: .ci/run
-      timeout-minutes: 60
+      list: push

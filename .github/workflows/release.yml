@@ -14,16 +14,21 @@ jobs:
         with:
           persist-credentials: false
       - run: packaging/check-release "$GITHUB_REF_NAME"
+  test:
+    needs: check
+    uses: ./.github/workflows/stages.yml
+    with:
+      list: long
+  # Tests the files that are published.
   build:
     needs: check
     uses: ./.github/workflows/run.yml
     with:
-      command: .ci/run verify packages containers
-      timeout-minutes: 180
+      stages: packages containers
       keep-packages: true
   # Only this job can write, and it runs no code of dependencies.
   draft:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

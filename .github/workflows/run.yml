@@ -1,17 +1,16 @@
-# Runs a command as root on Debian 12, for the other workflows.
+# Runs stages of .ci/run as root on Debian 12, for the other workflows.
 name: run
 on:
   workflow_call:
     inputs:
-      command: { type: string, required: true }
-      timeout-minutes: { type: number, required: true }
+      stages: { type: string, required: true }
       keep-packages: { type: boolean, default: false }
 permissions:
   contents: read
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.timeout-minutes }}
+    timeout-minutes: 90
     container:
       image: debian:12
       # The tests create loop devices and network namespaces, and start a container engine.
@@ -19,7 +18,7 @@ jobs:
       options: --privileged --init --cgroupns=host
       volumes: ["/dev:/dev", "/var/lib/docker"]
     steps:
-      - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates git
+      - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates git maven
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
@@ -31,7 +30,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: ${{ inputs.command }}
+      - run: .ci/run ${{ inputs.stages }}
         env:
           # The image sets no locale. Without one, Java cannot pass names and arguments that are not ASCII.
           LANG: C.UTF-8
@@ -53,5 +52,5 @@ jobs:
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
-          name: reports-and-logs
+          name: reports of ${{ inputs.stages }}
           path: target/ci

@@ -42,11 +42,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Roles, authors, audit log and errors of all services. */
-@Tag("slow")
 class AdminServicesTest {
   private static final BlockingQueue<AuditLog.Entry> AUDIT = new LinkedBlockingQueue<>();
   private static Server server;

@@ -10,6 +10,9 @@ import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
@@ -24,12 +27,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Views of a queue that nothing delivers. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
+@RunsAlone
 class QueueViewsTest {
   private static final Duration LIMIT = Duration.ofMillis(300);
   private static final Duration SCAN_MAX = Duration.ofMinutes(2);
@@ -82,7 +85,10 @@ class QueueViewsTest {
     }
   }
 
-  /** Requests a view three times. The fastest answer counts, because other tests need the CPU. */
+  /**
+   * Requests a view three times. The fastest answer counts, because the first one also loads
+   * classes.
+   */
   private static SummarizeQueueResponse view(
       QueueViews views, SummarizeQueueRequest.Builder request) throws InterruptedException {
     SummarizeQueueResponse view = SummarizeQueueResponse.getDefaultInstance();
@@ -171,7 +177,7 @@ class QueueViewsTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
   void views_take_300_ms_with_a_million_deliveries(@TempDir Path directory) throws Exception {
     try (Queue queue = LoneQueue.start(directory)) {
       check(queue, 100_000, 10);

@@ -3,6 +3,8 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,7 +16,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -153,7 +154,7 @@ final class FirstDocumentTest {
   }
 
   @Test
-  @Tag("slow")
+  @InTier(Tier.STRESS)
   void a_thousand_zones_with_a_hundred_thousand_domains_fit() throws Exception {
     StringBuilder file = new StringBuilder("zones:\n");
     for (int zone = 0; zone < 999; zone++) {
@@ -167,7 +168,7 @@ final class FirstDocumentTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
   void a_hundred_thousand_receivers_fit() throws Exception {
     String file =
         IntStream.range(0, 100_000)

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.util.stream.Collector;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -227,7 +228,7 @@ final class PoolAndThrottleRefusalTest {
   }
 
   @Test
-  @Tag("slow")
+  @InTier(Tier.STRESS)
   void more_than_a_hundred_thousand_throttles_are_refused() {
     String entries =
         IntStream.rangeClosed(0, 100_000)

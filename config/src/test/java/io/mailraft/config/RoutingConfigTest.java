@@ -9,12 +9,13 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneRouting;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -160,7 +161,7 @@ final class RoutingConfigTest {
   }
 
   @Test
-  @Tag("slow")
+  @InTier(Tier.STRESS)
   void more_than_room_for_all_is_refused() {
     String domains =
         IntStream.range(0, 200_001).mapToObj(i -> "d" + i + ".de").collect(Collectors.joining(","));

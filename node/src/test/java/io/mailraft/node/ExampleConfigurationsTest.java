@@ -4,6 +4,8 @@ import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.FreePorts;
@@ -23,7 +25,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Nodes with the files in {@code config/examples}, which new users copy. Only addresses, ports and
  * paths differ. {@code ExampleFilesTest} lists the files.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ExampleConfigurationsTest {
   private static final Path EXAMPLES =
       Path.of(System.getProperty("mailraft.root", ".."), "config", "examples");

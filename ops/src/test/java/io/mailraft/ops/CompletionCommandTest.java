@@ -1,8 +1,9 @@
 package io.mailraft.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +46,7 @@ class CompletionCommandTest {
   }
 
   @Test
+  @Needs(Prerequisite.SHELL)
   void bash_completes_commands_and_options(@TempDir Path directory) throws Exception {
     Path script = Files.writeString(directory.resolve("completion"), script("bash"));
     assertThat(complete(script, "mailraft", "to")).containsExactly("top");
@@ -56,14 +58,12 @@ class CompletionCommandTest {
   }
 
   @Test
+  @Needs(Prerequisite.FISH)
   void fish_gets_all_commands_with_their_descriptions(@TempDir Path directory) throws Exception {
     String text = script("fish");
     assertThat(text)
         .contains("-a top -d 'Shows the rates", "-l once -d 'Print once", "-a rollback")
         .doesNotContain("${");
-    assumeTrue(
-        new ProcessBuilder("sh", "-c", "command -v fish").start().waitFor() == 0,
-        "fish is not installed");
     Path script = Files.writeString(directory.resolve("mailraft.fish"), text);
     assertThat(run("fish", "-c", "source " + script + "; complete -C 'mailraft config roll'"))
         .startsWith("rollback");

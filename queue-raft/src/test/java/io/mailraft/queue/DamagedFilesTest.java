@@ -7,6 +7,8 @@ import static io.mailraft.queue.QueueCluster.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.store.CorruptStoreException;
 import java.io.IOException;
@@ -19,17 +21,14 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Startup with damaged files. Each file that a node reads at startup is damaged in several ways.
  * Either the node starts and has all mail, or its error message names the file and the damage.
  */
-@Tag("slow")
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class DamagedFilesTest {
   private static final int MESSAGES = 4;
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplicaChecksum;
@@ -19,12 +21,11 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that join and leave a cluster while mail flows. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class MembershipChangeTest {
   @TempDir Path directory;
 
@@ -46,7 +47,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void cluster_grows_to_five_nodes_and_shrinks_to_one_while_mail_flows_I1_I4() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 1, 3).startAll();
         Traffic traffic = new Traffic(cluster)) {
@@ -67,7 +68,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void next_leader_completes_a_join_if_the_leader_is_killed() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
       String leader = cluster.leader("control");
@@ -81,7 +82,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void removed_node_that_comes_back_does_not_start_and_can_join_again() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
       cluster.stop("n3");
@@ -104,7 +105,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void new_node_replaces_a_dead_one() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
       MessageId id = QueueCluster.submit(cluster.queue("n1"), QueueCluster.body(1000), 1);
@@ -121,7 +122,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void node_uses_its_new_address_after_a_restart() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
       HostPort next = new HostPort("127.0.0.1", FreePorts.free(1).getFirst());
@@ -144,7 +145,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void new_node_gets_a_snapshot_if_the_log_does_not_reach_back_I2() throws Exception {
     try (QueueCluster cluster =
         new QueueCluster(directory, 1, 1).snapshotLogBytes(1 << 20).startAll()) {
@@ -212,7 +213,7 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void changes_without_a_majority_are_refused() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
       cluster.stop("n3");

@@ -6,13 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.Selection;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operation on a selection while the node that runs it fails. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class OperationFailoverTest {
   private static final int DELIVERIES = 5_000;
 

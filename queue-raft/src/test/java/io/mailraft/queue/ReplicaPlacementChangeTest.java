@@ -5,6 +5,8 @@ import static io.mailraft.queue.QueueCluster.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
@@ -15,12 +17,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters with more nodes than replicas of a shard. */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 final class ReplicaPlacementChangeTest {
   @TempDir Path directory;
   private int messages;

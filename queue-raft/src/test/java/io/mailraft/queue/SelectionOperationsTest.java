@@ -12,6 +12,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
@@ -34,12 +36,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Operations on selections and on claims, and lists of deliveries, on one node with two shards. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class SelectionOperationsTest {
   private static QueueCluster cluster;
   private static Queue queue;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
@@ -13,12 +15,11 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Shards that are added while the nodes run. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class ShardAdditionTest {
   @TempDir Path directory;
 

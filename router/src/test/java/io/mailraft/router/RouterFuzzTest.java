@@ -6,6 +6,8 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneRouting;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -19,6 +21,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Compares the router with a simple loop over all rules, for random zones and messages. */
+@InTier(Tier.STRESS)
 final class RouterFuzzTest {
   private static final int DOCUMENTS = 400;
   private static final int MESSAGES = 60;

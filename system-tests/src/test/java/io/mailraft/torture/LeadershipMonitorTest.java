@@ -2,6 +2,9 @@ package io.mailraft.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
@@ -10,11 +13,11 @@ import io.mailraft.torture.check.LeadershipMonitor;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node stalls without an injected fault, as in a long garbage collection on a busy machine. */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@RunsAlone
 class LeadershipMonitorTest {
   /** Unlike {@link NodeProcess#pause}, this does not tell the monitor that the node is frozen. */
   private static void signal(String name, NodeProcess node) throws Exception {

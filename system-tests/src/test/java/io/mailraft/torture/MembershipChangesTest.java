@@ -2,6 +2,8 @@ package io.mailraft.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeLauncher;
@@ -12,10 +14,9 @@ import io.mailraft.torture.plan.FaultKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
+@InTier(Tier.MEMBERS)
 class MembershipChangesTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

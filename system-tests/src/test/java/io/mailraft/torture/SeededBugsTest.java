@@ -3,6 +3,11 @@ package io.mailraft.torture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.RunResult;
 import io.mailraft.torture.faults.NodeNetwork;
@@ -14,31 +19,63 @@ import io.mailraft.torture.seededbugs.SeededBug;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.EnumSource.Mode;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Every seeded bug is found by its check, and there are no findings without a bug. To run some bugs
  * only, use {@code -Dmailraft.plants=NAME,NAME}.
  */
 @Order(1) // The longest test starts first, so that others can run in parallel.
-@Tag("long")
+@Needs(Prerequisite.ROOT)
 class SeededBugsTest {
   private static final long SEED = 7;
 
   /** One bug each for lost, duplicated and changed mail, and for replicas that differ. */
-  private static final String MAIN_BUGS = "NO_FSYNC|DROP_OUTCOME|CORRUPT_BODY|CLOCK_IN_APPLY";
+  private static final Set<SeededBug> MAIN_BUGS =
+      Set.of(
+          SeededBug.NO_FSYNC,
+          SeededBug.DROP_OUTCOME,
+          SeededBug.CORRUPT_BODY,
+          SeededBug.CLOCK_IN_APPLY);
+
+  private static Tier tier(SeededBug bug) {
+    BugScenario scenario = BugScenario.of(bug);
+    if (scenario.load() == LoadKind.SMTP) {
+      return MAIN_BUGS.contains(bug) ? Tier.FAULT : Tier.QUEUE_BUGS;
+    }
+    return scenario.plan().faults().isEmpty() ? Tier.APPLICATION_BUGS : Tier.SICK_NODE_BUGS;
+  }
+
+  private static Stream<SeededBug> bugsOf(Tier tier) {
+    return Stream.of(SeededBug.values()).filter(bug -> tier(bug) == tier);
+  }
+
+  static Stream<SeededBug> mainBugs() {
+    return bugsOf(Tier.FAULT);
+  }
+
+  static Stream<SeededBug> queueBugs() {
+    return bugsOf(Tier.QUEUE_BUGS);
+  }
+
+  static Stream<SeededBug> applicationBugs() {
+    return bugsOf(Tier.APPLICATION_BUGS);
+  }
+
+  static Stream<SeededBug> sickNodeBugs() {
+    return bugsOf(Tier.SICK_NODE_BUGS);
+  }
 
   private static RunResult run(TortureOptions options) throws Exception {
+    // Only some bugs need loop devices, which many containers lack.
     for (FaultKind fault : options.faults()) {
-      Optional<String> reason = MachineSetup.unavailable(fault);
-      assumeTrue(reason.isEmpty(), () -> fault.label() + ": " + reason.orElse(""));
+      MachineSetup.unavailable(fault).ifPresent(Assumptions::abort);
     }
     if (options.load() == LoadKind.ALL) {
       NodeNetwork.unavailable().ifPresent(Assumptions::abort);
@@ -48,16 +85,34 @@ class SeededBugsTest {
     return result;
   }
 
-  @Tag("fault")
+  @InTier(Tier.FAULT)
   @ParameterizedTest
-  @EnumSource(mode = Mode.MATCH_ALL, names = MAIN_BUGS)
+  @MethodSource("mainBugs")
   void the_main_checks_find_their_bugs(SeededBug bug) throws Exception {
     assertFound(bug);
   }
 
+  @InTier(Tier.QUEUE_BUGS)
+  @RunsAlone
   @ParameterizedTest
-  @EnumSource(mode = Mode.MATCH_NONE, names = MAIN_BUGS)
-  void the_checks_find_the_other_bugs(SeededBug bug) throws Exception {
+  @MethodSource("queueBugs")
+  void the_checks_find_other_bugs_of_the_queue(SeededBug bug) throws Exception {
+    assertFound(bug);
+  }
+
+  @InTier(Tier.APPLICATION_BUGS)
+  @RunsAlone
+  @ParameterizedTest
+  @MethodSource("applicationBugs")
+  void the_checks_find_bugs_that_applications_notice(SeededBug bug) throws Exception {
+    assertFound(bug);
+  }
+
+  @InTier(Tier.SICK_NODE_BUGS)
+  @RunsAlone
+  @ParameterizedTest
+  @MethodSource("sickNodeBugs")
+  void the_checks_find_bugs_in_the_handling_of_faults(SeededBug bug) throws Exception {
     assertFound(bug);
   }
 
@@ -72,9 +127,21 @@ class SeededBugsTest {
     assertThat(result.failed(Check.SEEDED)).isFalse();
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void without_a_bug_the_same_faults_cause_no_finding(LoadKind load) throws Exception {
+  @InTier(Tier.QUEUE_BUGS)
+  @RunsAlone
+  @Test
+  void without_a_bug_the_same_faults_cause_no_finding_with_smtp_clients() throws Exception {
+    assertNoFinding(LoadKind.SMTP);
+  }
+
+  @InTier(Tier.SICK_NODE_BUGS)
+  @RunsAlone
+  @Test
+  void without_a_bug_the_same_faults_cause_no_finding_with_an_application() throws Exception {
+    assertNoFinding(LoadKind.ALL);
+  }
+
+  private static void assertNoFinding(LoadKind load) throws Exception {
     Set<FaultPlan.Round> rounds = new LinkedHashSet<>();
     for (SeededBug bug : SeededBug.values()) {
       BugScenario scenario = BugScenario.of(bug);

@@ -2,6 +2,10 @@ package io.mailraft.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.RunResult;
 import io.mailraft.torture.plan.FaultInjection;
@@ -19,7 +23,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,7 +30,8 @@ import org.junit.jupiter.api.Test;
  * torture/run} tries other faults and seeds.
  */
 @Order(1) // The longest test starts first, so that others can run in parallel.
-@Tag("slow")
+@Needs(Prerequisite.ROOT)
+@InTier(Tier.FAULT)
 class TortureTest {
   private static final int RATE = 40;
 
@@ -104,7 +108,7 @@ class TortureTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   void i1_i2_emptied_and_damaged_nodes_are_detected_and_repaired() throws Exception {
     RunResult result =
         run(
@@ -117,7 +121,7 @@ class TortureTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.QUEUE_BUGS)
   void i8_different_replicas_are_found() throws Exception {
     assertThat(
             run(

@@ -25,7 +25,7 @@ public final class FreePorts {
   private static final int BLOCKS = 120;
   private static final int BLOCK_PORTS = 100;
 
-  /** Leaves blocks for twelve processes; a build runs up to ten at a time. */
+  /** Leaves blocks for twelve processes. */
   private static final int OWN_BLOCKS_MAX = 10;
 
   /** Sockets on the first ports of the blocks of this process. They are never closed. */

@@ -7,6 +7,8 @@ import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
@@ -22,12 +24,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Daily checks of the domains that send mail. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class DomainMonitorTest {
   private static final InetAddress ADDRESS = InetAddress.ofLiteral("192.0.2.10");
   private static final String GAUGE = "mailraft.domain.checks.failed";

@@ -19,11 +19,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Files of the web console, and their headers. */
-@Tag("slow")
 final class ConsoleFilesTest {
   private static final Pattern FILE = Pattern.compile("/console/[^\"]+");
   private static final Pattern INLINE =

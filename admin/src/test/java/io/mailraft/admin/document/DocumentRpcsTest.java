@@ -11,6 +11,8 @@ import io.mailraft.api.admin.ApplyDocumentResponse;
 import io.mailraft.api.admin.DocumentVersion;
 import io.mailraft.api.admin.GetDocumentRequest;
 import io.mailraft.api.admin.GetDocumentResponse;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.operation.ClusterDocuments;
@@ -31,13 +33,12 @@ import java.util.function.Consumer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests with the queue of a single-node cluster. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DocumentRpcsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -3,6 +3,8 @@ package io.mailraft.admin.document;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.NodeAddresses;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeRecord;
@@ -13,6 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@InTier(Tier.CLUSTER)
 final class RuleVersionsTest {
   private static NodeRecord node(int number, boolean live, int rules) {
     return new NodeRecord(

@@ -1,7 +1,6 @@
 package io.mailraft.admin.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.linecorp.armeria.common.HttpResponse;
 import io.grpc.BindableService;
@@ -12,6 +11,8 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.policy.hook.HookLogins;
 import io.mailraft.policy.hook.ZoneMtaHooks;
 import io.mailraft.policy.http.HookServer;
@@ -45,15 +46,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests authentication on the HTTP listener. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
 class HttpAuthenticatorTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final BindableService NO_SERVICE = new ClusterGrpc.ClusterImplBase() {};
@@ -227,9 +223,9 @@ class HttpAuthenticatorTest {
   }
 
   @Test
+  @Needs(Prerequisite.CURL)
   void authenticated_requests_may_use_any_host() throws Exception {
     HttpServers servers = servers(users(), ListenerAuth.OPTIONAL, Optional.empty());
-    assumeTrue(curl("http://127.0.0.1:" + servers.httpPort(), "--version") == 0, "no curl");
     String url = "http://127.0.0.1:" + servers.httpPort() + "/who";
     assertThat(curl(url, "-H", "Host: balancer.example")).isEqualTo(22);
     assertThat(curl(url, "-H", "Host: balancer.example", "-u", "alice:s3cret")).isZero();
@@ -361,6 +357,7 @@ class HttpAuthenticatorTest {
   }
 
   @Test
+  @Needs(Prerequisite.CURL)
   void curl_connects_over_https_and_a_changed_certificate_is_reloaded() throws Exception {
     PeerCertificate used = AccessFixtures.certificate(directory.resolve("tls"));
     HttpServers servers =
@@ -368,7 +365,6 @@ class HttpAuthenticatorTest {
             users(),
             new ListenerAuth(true, false),
             Optional.of(new TlsIdentity(AccessFixtures.pem(used), fileWatcher)));
-    assumeTrue(curl(servers, used, "--version") == 0, "curl is not available");
     assertThat(curl(servers, used, "-u", "alice:s3cret")).isZero();
     assertThat(Files.readString(directory.resolve("printed"))).isEqualTo("alice");
     assertThat(curl(servers, used, "-H", "Authorization: Bearer alice.s3cret")).isZero();

@@ -11,6 +11,8 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.connection.ConnectionAdmission;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.testkit.cluster.Await;
@@ -34,14 +36,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests and connections that the HTTP listener rejects before any call runs. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HttpGuardTest {
   private static final int TIMEOUT_MILLIS = 30_000;

@@ -21,6 +21,8 @@ import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.connection.PipeliningLimit;
 import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
@@ -75,12 +77,11 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests access control of the HTTP and admin listeners. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class HttpServersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOOPBACK = "127.0.0.1";

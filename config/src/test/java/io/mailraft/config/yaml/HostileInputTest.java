@@ -7,16 +7,18 @@ import static org.assertj.core.api.Assertions.fail;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Malicious files. */
+@InTier(Tier.STRESS)
 final class HostileInputTest {
   private static final int FUZZ_ROUNDS = 20_000;
 
@@ -100,7 +102,6 @@ final class HostileInputTest {
   }
 
   @Test
-  @Tag("slow")
   void no_input_raises_anything_but_config_exception() {
     long seed = Long.getLong("mailraft.seed", 20_260_101L);
     Random random = new Random(seed);

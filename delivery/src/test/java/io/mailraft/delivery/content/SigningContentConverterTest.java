@@ -12,6 +12,10 @@ import io.mailraft.delivery.SigningPermission;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.mail.mime.GeneratedMessage;
 import io.mailraft.testkit.DkimVerifier;
@@ -37,11 +41,9 @@ import org.apache.james.jdkim.DKIMVerifier;
 import org.apache.james.jdkim.api.PublicKeyRecordRetriever;
 import org.apache.james.jdkim.exceptions.FailException;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Signatures of the content that leaves, checked by independent verifiers (I11). */
-@Tag("slow")
 class SigningContentConverterTest {
   private static final Map<String, String> RECORDS = new HashMap<>();
   private static List<SigningKey> keys = List.of();
@@ -204,12 +206,14 @@ class SigningContentConverterTest {
   }
 
   @Test
+  @Needs(Prerequisite.DKIM_VERIFIERS)
   void i11_independent_verifiers_accept_generated_messages() throws Exception {
     verify(500, 0);
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
+  @Needs(Prerequisite.DKIM_VERIFIERS)
   void i11_independent_verifiers_accept_ten_thousand_generated_messages() throws Exception {
     verify(10_000, 1_000_000);
   }
@@ -258,6 +262,7 @@ class SigningContentConverterTest {
   }
 
   @Test
+  @Needs(Prerequisite.DKIM_VERIFIERS)
   void header_fields_keep_their_eight_bit_characters_if_the_body_is_converted() throws Exception {
     String header = "From: ada@example.com\r\nSubject: gr\u00fcn\r\n";
     byte[] content = (header + "\r\ngr\u00fcn\r\n").getBytes(ISO_8859_1);

@@ -3,6 +3,8 @@ package io.mailraft.delivery.dkim;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.testkit.DkimVerifier;
 import java.io.ByteArrayOutputStream;
@@ -16,10 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
 class DkimSignerTest {
   private static final Map<String, String> RECORDS = new HashMap<>();
   private static List<SigningKey> keys = List.of();
@@ -63,6 +63,7 @@ class DkimSignerTest {
   }
 
   @Test
+  @Needs(Prerequisite.DKIM_VERIFIERS)
   void independent_verifiers_accept_all_signatures_of_random_messages() throws Exception {
     List<byte[]> messages = new ArrayList<>();
     Random random = new Random(17);
@@ -123,6 +124,7 @@ class DkimSignerTest {
   }
 
   @Test
+  @Needs(Prerequisite.DKIM_VERIFIERS)
   void a_changed_or_added_field_breaks_the_signatures() throws Exception {
     String header = "From: ada@example.com\r\nSubject: x\r\n";
     byte[] signed = sign(header, "text\r\n");

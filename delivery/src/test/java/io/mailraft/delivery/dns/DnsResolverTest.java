@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
@@ -18,7 +20,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -225,7 +226,7 @@ final class DnsResolverTest {
     }
   }
 
-  @Tag("slow")
+  @InTier(Tier.STRESS)
   @Test
   void i13_large_answers_that_wait_for_their_keys_share_limited_memory() throws Exception {
     try (FakeDnsServer server = FakeDnsServer.start()) {
@@ -256,7 +257,7 @@ final class DnsResolverTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.VOLUME)
   @Test
   void large_answers_replace_others_in_the_cache() throws Exception {
     try (FakeDnsServer server = FakeDnsServer.start()) {

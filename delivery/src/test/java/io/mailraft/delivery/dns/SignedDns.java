@@ -26,8 +26,6 @@ import org.xbill.DNS.Type;
  * the Debian packages nsd, unbound and ldnsutils.
  */
 public final class SignedDns implements AutoCloseable {
-  private static final List<String> PROGRAMS =
-      List.of("nsd", "unbound", "ldns-keygen", "ldns-signzone");
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String HEAD =
       "$ORIGIN %s.\n$TTL 60\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS ns\nns A 127.0.0.1\n";
@@ -47,15 +45,6 @@ public final class SignedDns implements AutoCloseable {
     List<Integer> ports = FreePorts.free(2);
     this.port = ports.get(0);
     this.authoritative = ports.get(1);
-  }
-
-  /** Returns whether the programs are installed. */
-  public static boolean isAvailable() {
-    return PROGRAMS.stream()
-        .allMatch(
-            program ->
-                List.of("/usr/sbin", "/usr/bin").stream()
-                    .anyMatch(bin -> Files.isExecutable(Path.of(bin, program))));
   }
 
   /** Adds a zone without signatures. */

@@ -13,6 +13,8 @@ import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.engine.rig.TokenCounter;
 import io.mailraft.delivery.status.DomainStatus;
 import io.mailraft.delivery.status.SiteStatus;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -26,11 +28,10 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The mail of a slow domain stays in the queue and does not delay other domains. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ClaimDemandListenerTest {
   private static final int OTHERS = 20;
   private static final int EACH = 50;

@@ -12,6 +12,8 @@ import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.Feeder;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.status.SiteStatus;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -28,11 +30,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connection limits of throttles over several sites, zones and sources of one engine. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ConnectionLimitTest {
   private static final String MX = "mx:*.host.example";
 

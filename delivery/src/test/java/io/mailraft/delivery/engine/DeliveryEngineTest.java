@@ -7,6 +7,8 @@ import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -151,6 +153,7 @@ class DeliveryEngineTest {
   }
 
   @Test
+  @InTier(Tier.STRESS)
   void i9_a_large_body_is_read_only_as_fast_as_the_socket_takes_it() throws Exception {
     int chunks = 256;
     CountDownLatch gate = new CountDownLatch(1);

@@ -6,6 +6,8 @@ import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -25,14 +27,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Sends hundreds of claims to a sink with random faults. Each claim must have exactly one outcome,
  * and must be delivered if and only if the sink replied 250 to its message.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class DeliverySoakTest {
   private static final int MESSAGES = 150;
   private static final int ROUNDS = 4;

@@ -6,16 +6,18 @@ import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SendPermits;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A zone with mail for thousands of throttled sites. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ManySitesTest {
   private static final int SITES = 10_000;
   private static final int SCRAPES = 20;
@@ -44,6 +46,7 @@ class ManySitesTest {
       };
 
   @Test
+  @RunsAlone
   void metrics_do_not_hold_up_delivery() throws Exception {
     Throttle[] throttles = new Throttle[SITES];
     Arrays.setAll(

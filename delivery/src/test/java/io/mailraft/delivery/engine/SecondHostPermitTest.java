@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.engine.rig.TokenCounter;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -12,11 +14,10 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host refuses mail temporarily, and the throttle has no permit for another host. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class SecondHostPermitTest {
   private static SmtpSink sink(String address, int port, SinkScript script) throws Exception {
     return SmtpSink.start(

@@ -14,6 +14,8 @@ import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.engine.rig.SlowRatePermits;
 import io.mailraft.delivery.engine.rig.TokenCounter;
 import io.mailraft.delivery.status.SiteStatus;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
@@ -31,13 +33,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Send permits are taken before MAIL, one for each recipient, and only for transactions that start.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class SendGateTest {
   private final List<Received> received = new CopyOnWriteArrayList<>();
   private final List<Long> starts = new CopyOnWriteArrayList<>();

@@ -1,7 +1,6 @@
 package io.mailraft.delivery.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.TlsLevel;
@@ -14,6 +13,11 @@ import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.delivery.trace.TracedLine;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SessionStage;
@@ -38,8 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sources whose addresses belong to real proxies. */
+@Needs({Prerequisite.HAPROXY, Prerequisite.SOCKS_PROXIES})
 class ProxiedSourceTest {
   private static final String PROXIED = "127.0.0.31";
   private static final String LOCAL = "127.0.0.12";
@@ -54,11 +57,6 @@ class ProxiedSourceTest {
 
   @TempDir private Path directory;
   private final List<Received> received = new CopyOnWriteArrayList<>();
-
-  @BeforeAll
-  static void needProxies() {
-    assumeTrue(ProxyProcess.isInstalled(), "haproxy, dante-server or microsocks is not installed");
-  }
 
   private ProxyProcess start(Protocol protocol, String source, int hostPort) throws Exception {
     return protocol == Protocol.SOCKS5
@@ -238,6 +236,7 @@ class ProxiedSourceTest {
 
   @ParameterizedTest
   @EnumSource
+  @RunsAlone
   void i14_another_source_takes_the_mail_of_a_proxy_that_is_down(Protocol protocol)
       throws Exception {
     String server = "127.0.0.1:" + FreePorts.free(1).getFirst();
@@ -252,7 +251,7 @@ class ProxiedSourceTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   @ParameterizedTest
   @EnumSource
   void i14_mail_returns_to_the_queue_while_the_only_proxy_is_down(Protocol protocol)
@@ -279,9 +278,10 @@ class ProxiedSourceTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   @ParameterizedTest
   @CsvSource({"SOCKS5,false", "SOCKS5,true", "HAPROXY,false", "HAPROXY,true"})
+  @RunsAlone
   void i14_another_source_takes_the_mail_of_a_proxy_that_hangs(Protocol protocol, boolean connected)
       throws Exception {
     try (SmtpSink sink = SmtpSink.start(sink());
@@ -309,7 +309,7 @@ class ProxiedSourceTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   @Test
   void i6_a_sent_message_waits_for_its_reply_while_the_proxy_hangs() throws Exception {
     CompletableFuture<Void> atDot = new CompletableFuture<>();
@@ -340,7 +340,7 @@ class ProxiedSourceTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   @ParameterizedTest
   @EnumSource
   void a_silent_host_does_not_count_against_the_proxy(Protocol protocol) throws Exception {
@@ -359,7 +359,7 @@ class ProxiedSourceTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   @Test
   void a_refused_login_counts_against_the_proxy_until_the_secret_is_right() throws Exception {
     AtomicReference<Optional<String>> secret = new AtomicReference<>(Optional.empty());
@@ -395,7 +395,7 @@ class ProxiedSourceTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   @Test
   void haproxy_that_does_not_admit_the_node_has_failed() throws Exception {
     try (SmtpSink sink = SmtpSink.start(sink());

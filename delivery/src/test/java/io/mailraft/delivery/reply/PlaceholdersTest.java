@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.ReplyContext.Stage;
 import io.mailraft.mail.smtp.SmtpReply;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Values that strangers choose, and that hosts repeat, do not change the meaning of a reply. */
+@InTier(Tier.STRESS)
 class PlaceholdersTest {
   private static final String SOURCE = "192.0.2.10";
   private static final String SENDER = "shop@from.example";

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -287,7 +289,8 @@ class ShippedRulesTest {
       "550-",
       "("
     };
-    long start = System.nanoTime();
+    ThreadMXBean thread = ManagementFactory.getThreadMXBean();
+    long start = thread.getCurrentThreadCpuTime();
     for (int i = 0; i < 300; i++) {
       StringBuilder text = new StringBuilder();
       String part = parts[random.nextInt(parts.length)];
@@ -297,7 +300,7 @@ class ShippedRulesTest {
       assertThat(CLASSIFIER.classify("", new SmtpReply(550, List.of(text.toString()))).rule())
           .isNotEmpty();
     }
-    long micros = (System.nanoTime() - start) / 300 / 1000;
+    long micros = (thread.getCurrentThreadCpuTime() - start) / 300 / 1000;
     assertThat(micros).as("microseconds for each").isLessThan(50_000);
   }
 }

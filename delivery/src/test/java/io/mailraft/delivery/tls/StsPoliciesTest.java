@@ -9,6 +9,8 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.TestAuthority;
 import io.mailraft.testkit.cluster.Await;
@@ -24,11 +26,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Policies from a real HTTPS server and a store that outlives the process. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class StsPoliciesTest {
   private static final String DOMAIN = "to.example";
   private static final String ENFORCE =

@@ -8,6 +8,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.ConfigLoader;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
@@ -32,12 +34,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Notifications of several shards. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class NotificationSenderTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int SHARDS = 4;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.stored.EventKind;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
@@ -21,12 +23,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Cluster events of quotas, with the queue of a single-node cluster. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class QuotaMonitorTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int LIMIT = 40;

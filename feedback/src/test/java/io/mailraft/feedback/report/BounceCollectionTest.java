@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,14 +13,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Measurement with the public collection sisimai/set-of-emails, which is not part of the
  * repository. {@code MAILRAFT_BOUNCES} names its directory {@code maildir}.
  */
-@Tag("long")
+@InTier(Tier.VOLUME)
 final class BounceCollectionTest {
   /** A reply code or an enhanced code of the report itself; the parser invents none. */
   private static final Pattern STATUS =

@@ -7,6 +7,8 @@ import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.feedback.report.SignedReturnPaths.Validity;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.task.PeriodicTasks;
@@ -23,11 +25,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class SignedReturnPathsTest {
   private static final Instant NOON = Instant.parse("2026-01-31T12:00:00Z");
 

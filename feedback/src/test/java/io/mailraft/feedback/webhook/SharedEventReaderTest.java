@@ -7,6 +7,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.config.hook.EventFilter;
 import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
@@ -22,12 +24,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The shared reader of events with a real queue of several shards. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class SharedEventReaderTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -22,6 +22,8 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.Authorities;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.v1.OpenApi;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.LoneQueue;
@@ -75,7 +77,6 @@ import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,7 +84,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Senders of webhooks with a real queue and HTTP server. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WebhookSenderTest {
   private static final Pattern SESSIONS_ROW =

@@ -2,6 +2,8 @@ package io.mailraft.ingress.compose;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.InputException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,12 +15,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that no character in a value can add a header field. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class InjectionTest {
   /** Fields with %s for the tested character, and the path that an error must name. */
   private static final Map<String, String> FIELDS = new LinkedHashMap<>();

@@ -3,6 +3,8 @@ package io.mailraft.ingress.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
@@ -13,7 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the resources are tested. With {@code JAZZER_FUZZ=1}, Jazzer generates further inputs until its
  * time limit ({@code docs/send/zonemta-api.md}).
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class MessageDraftFuzzTest {
   private static final Pattern FIELD = Pattern.compile("[!-9;-~]+:(| .*)|[ \\t].*\\S.*");
   private static final int LINE_OCTETS_MAX = 998;

@@ -1,10 +1,11 @@
 package io.mailraft.ingress.compose;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.net.URISyntaxException;
@@ -17,7 +18,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,15 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares composed messages with the results of other programs: Python parses them, and Nodemailer
  * composes messages from the same fields.
  */
-@Tag("slow")
+@Needs(Prerequisite.PYTHON)
 class MessageInteroperabilityTest {
   private static final long BOUND_SECONDS = 120;
-
-  /** Release of Nodemailer for the comparison, and the directory where npm installs it. */
-  private static final String NODEMAILER = "nodemailer@10.6.1";
-
-  private static final Path MODULES =
-      Path.of(System.getProperty("mailraft.root", ".."), "node/target/npm");
 
   /** Single quotes represent double quotes. */
   private static final List<String> CASES =
@@ -195,25 +189,12 @@ class MessageInteroperabilityTest {
     Path output = directory.resolve("output");
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-    builder.environment().putIfAbsent("NODE_PATH", MODULES.resolve("node_modules").toString());
     Process process = builder.start();
     if (!process.waitFor(BOUND_SECONDS, TimeUnit.SECONDS)) {
       process.destroyForcibly();
       throw new IllegalStateException(command[0] + " did not end");
     }
     return new Ran(process.exitValue(), Files.readString(output));
-  }
-
-  private boolean works(String... probe) throws InterruptedException {
-    try {
-      return run(probe).status() == 0;
-    } catch (IOException e) {
-      return false; // The program is not installed.
-    }
-  }
-
-  private void assumeWorks(String... probe) throws InterruptedException {
-    assumeTrue(works(probe), String.join(" ", probe) + " does not work here");
   }
 
   private void assertEquivalent() throws Exception {
@@ -224,14 +205,12 @@ class MessageInteroperabilityTest {
 
   @Test
   void python_parses_all_fields_without_defects() throws Exception {
-    assumeWorks("python3", "-c", "import email.policy");
     write(cases());
     assertEquivalent();
   }
 
   @Test
   void python_parses_random_messages_without_defects() throws Exception {
-    assumeWorks("python3", "-c", "import email.policy");
     List<String> documents = new ArrayList<>();
     for (int seed = 0; seed < 300; seed++) {
       documents.add(random(new Random(seed)));
@@ -241,21 +220,8 @@ class MessageInteroperabilityTest {
   }
 
   @Test
+  @Needs(Prerequisite.NODEMAILER)
   void nodemailer_composes_equivalent_messages() throws Exception {
-    assumeWorks("python3", "-c", "import email.policy");
-    if (!works("node", "-e", "require('nodemailer')")) {
-      assumeWorks(
-          "npm",
-          "install",
-          "--prefix",
-          MODULES.toString(),
-          "--no-audit",
-          "--no-fund",
-          "--no-package-lock",
-          "--ignore-scripts",
-          NODEMAILER);
-      assumeWorks("node", "-e", "require('nodemailer')");
-    }
     List<String> documents = new ArrayList<>(cases());
     for (int seed = 0; seed < 100; seed++) {
       documents.add(random(new Random(seed)));
@@ -269,7 +235,6 @@ class MessageInteroperabilityTest {
   /** Verifies that the checker detects errors. */
   @Test
   void the_checker_detects_errors() throws Exception {
-    assumeWorks("python3", "-c", "import email.policy");
     write(List.of(document("'text': 'a', 'subject': 'b'")));
     Path message = directory.resolve("0000.eml");
     for (String invalid :

@@ -1,9 +1,10 @@
 package io.mailraft.ingress.smtp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -12,17 +13,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** AUTH with TLS from third-party clients. Clients that are not installed are skipped. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
 class AuthClientsTest {
   private static final ListenerAuth REQUIRED = new ListenerAuth(true, false);
   private static final Path NOTHING = Path.of("/dev/null");
@@ -65,16 +61,6 @@ class AuthClientsTest {
     return new Ran(process.exitValue(), Files.readString(printed, StandardCharsets.ISO_8859_1));
   }
 
-  private void assumeWorks(String... probe) throws InterruptedException {
-    boolean works;
-    try {
-      works = run(NOTHING, probe).status() == 0;
-    } catch (IOException e) {
-      works = false;
-    }
-    assumeTrue(works, String.join(" ", probe) + " does not work here");
-  }
-
   private Path mail() throws IOException {
     return Files.writeString(
         directory.resolve("mail"), "From: a@example.com\r\nSubject: x\r\n\r\nbody\r\n");
@@ -89,9 +75,8 @@ class AuthClientsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PLAIN --tls", "LOGIN --tls", "PLAIN --tls-on-connect", "LOGIN --tlsc"})
+  @Needs(Prerequisite.SWAKS)
   void swaks_says_who_it_is(String how) throws Exception {
-    assumeWorks("swaks", "--version");
-    assumeWorks("perl", "-e", "use Net::SSLeay;");
     Listener listener = listener(how.contains("tls-on-connect") || how.contains("tlsc"));
     String[] words = how.split(" ", -1);
     Ran ran =
@@ -116,9 +101,8 @@ class AuthClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.SWAKS)
   void swaks_is_not_let_in_with_a_wrong_password_or_in_the_clear() throws Exception {
-    assumeWorks("swaks", "--version");
-    assumeWorks("perl", "-e", "use Net::SSLeay;");
     Listener listener = listener(false);
     for (List<String> wrong :
         List.of(
@@ -142,8 +126,8 @@ class AuthClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.PYTHON)
   void python_checks_the_certificate_and_says_who_it_is() throws Exception {
-    assumeWorks("python3", "-c", "import smtplib, ssl");
     Path script = directory.resolve("send.py");
     Files.writeString(
         script,
@@ -189,8 +173,8 @@ class AuthClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.CURL)
   void curl_checks_the_certificate_and_says_who_it_is() throws Exception {
-    assumeWorks("curl", "--version");
     for (boolean implicit : new boolean[] {true, false}) {
       Listener listener = listener(implicit);
       Ran ran =
@@ -218,8 +202,8 @@ class AuthClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.OPENSSL)
   void openssl_finds_the_certificate_in_order() throws Exception {
-    assumeWorks("openssl", "version");
     Listener listener = listener(false);
     Path input = Files.writeString(directory.resolve("quit"), "QUIT\r\n");
     Ran ran =
@@ -241,8 +225,8 @@ class AuthClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.NODEMAILER)
   void nodemailer_says_who_it_is() throws Exception {
-    assumeWorks("node", "-e", "require('nodemailer')");
     for (boolean implicit : new boolean[] {true, false}) {
       Listener listener = listener(implicit);
       Ran ran =

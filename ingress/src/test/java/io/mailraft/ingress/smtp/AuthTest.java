@@ -7,6 +7,8 @@ import static io.mailraft.ingress.smtp.AccessRun.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.smtp.syntax.CommandReader;
 import io.mailraft.policy.http.HookServer;
 import io.mailraft.security.account.AccessFixtures;
@@ -21,12 +23,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** AUTH from correct and incorrect clients. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class AuthTest {
   private static final ListenerAuth REQUIRED = new ListenerAuth(true, true);
   private static final String CONTENT = "Subject: x\r\n\r\nbody\r\n.\r\n";

@@ -1,11 +1,11 @@
 package io.mailraft.ingress.smtp;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.value.Cidr;
-import java.io.File;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -27,6 +27,7 @@ class ClientsTest {
   @TempDir private Path directory;
 
   @Test
+  @Needs(Prerequisite.SWAKS)
   void swaks_hands_in_a_message() throws Exception {
     try (Listener listener = new Listener()) {
       String said =
@@ -51,6 +52,7 @@ class ClientsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1", "2"})
+  @Needs(Prerequisite.SWAKS)
   void swaks_names_its_client_by_the_proxy_protocol(String version) throws Exception {
     try (Listener listener =
         new Listener(settings -> settings.proxies = List.of(Cidr.parse("127.0.0.0/8")))) {
@@ -77,6 +79,7 @@ class ClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.SWAKS)
   void swaks_names_its_client_by_xclient() throws Exception {
     try (Listener listener =
         new Listener(settings -> settings.xclient = List.of(Cidr.parse("127.0.0.0/8")))) {
@@ -97,8 +100,8 @@ class ClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.HAPROXY)
   void haproxy_names_its_clients() throws Exception {
-    assumeTrue(isInstalled("haproxy"), "haproxy is not installed");
     try (Listener listener =
         new Listener(settings -> settings.proxies = List.of(Cidr.parse("127.0.0.1")))) {
       Path socket = directory.resolve("in");
@@ -150,6 +153,7 @@ class ClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.CURL)
   void curl_hands_in_a_message() throws Exception {
     Path mail = directory.resolve("mail");
     Files.writeString(mail, "From: a@example.com\r\nSubject: x\r\n\r\n..body\r\n");
@@ -171,6 +175,7 @@ class ClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.PYTHON)
   void python_hands_in_messages_over_one_session() throws Exception {
     Path script = directory.resolve("send.py");
     Files.writeString(
@@ -201,6 +206,7 @@ class ClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.POSTFIX)
   void smtp_source_hands_in_messages_over_many_sessions() throws Exception {
     try (Listener listener = new Listener()) {
       run(
@@ -227,7 +233,6 @@ class ClientsTest {
 
   /** Runs a client and returns its output. */
   private String run(String... command) throws IOException, InterruptedException {
-    assumeTrue(isInstalled(command[0]), command[0] + " is not installed");
     Path printed = directory.resolve("printed");
     Process process =
         new ProcessBuilder(command)
@@ -242,15 +247,5 @@ class ClientsTest {
     String text = Files.readString(printed, StandardCharsets.ISO_8859_1);
     assertThat(process.exitValue()).as(text).isZero();
     return text;
-  }
-
-  private static boolean isInstalled(String program) {
-    String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + "/usr/sbin";
-    for (String folder : path.split(File.pathSeparator, -1)) {
-      if (new File(folder, program).canExecute()) {
-        return true;
-      }
-    }
-    return false;
   }
 }

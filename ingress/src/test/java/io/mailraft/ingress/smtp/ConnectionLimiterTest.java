@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.smtp.SmtpEvents.Refusal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,11 +18,10 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ConnectionLimiterTest {
   @TempDir private Path directory;
 

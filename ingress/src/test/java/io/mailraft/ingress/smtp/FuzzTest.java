@@ -2,6 +2,8 @@ package io.mailraft.ingress.smtp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +12,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * end, and the stored messages must equal those of {@link ModelServer}, which shares no code with
  * the listener.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class FuzzTest {
   private static final int SESSIONS = 1_500;
   private static final Pattern REPLY =

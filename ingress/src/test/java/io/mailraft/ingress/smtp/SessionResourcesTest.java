@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.spool.HeapBudget;
 import java.io.IOException;
 import java.net.Socket;
@@ -18,13 +20,12 @@ import java.util.concurrent.Executors;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Memory and time that a session can hold. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class SessionResourcesTest {
   private static final int BUDGET_BYTES = 1 << 20;
 

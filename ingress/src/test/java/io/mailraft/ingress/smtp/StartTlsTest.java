@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.security.account.AccessFixtures;
@@ -23,15 +25,11 @@ import java.util.List;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** STARTTLS and implicit TLS. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
+@InTier(Tier.STRESS)
 class StartTlsTest {
   private static final String CONTENT = "Subject: x\r\n\r\nbody\r\n.\r\n";
 

@@ -2,18 +2,16 @@ package io.mailraft.ingress.smtp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Known defects of SubEthaSMTP 7.2.2, which must not affect a running listener. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
+@InTier(Tier.STRESS)
 class SubEthaSmtpDefectsTest {
   private static final String COMMANDS =
       "RSET\r\nMAIL FROM:<evil@example.com>\r\nRCPT TO:<victim@example.net>\r\nDATA\r\n";

@@ -1,8 +1,8 @@
 package io.mailraft.mail.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import io.mailraft.testkit.ThreadCost;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -92,12 +92,13 @@ final class AddressFieldEditorTest {
   }
 
   @Test
-  void a_long_field_takes_little_time() {
+  void a_long_field_takes_little_time() throws Exception {
     String value = "a. ".repeat(300_000);
-    assertTimeoutPreemptively(
-        Duration.ofSeconds(5),
-        () ->
-            assertThat(AddressFieldEditor.replace(value, AddressFieldEditorTest::replacement))
-                .isEqualTo(value));
+    ThreadCost cost =
+        ThreadCost.of(
+            () ->
+                assertThat(AddressFieldEditor.replace(value, AddressFieldEditorTest::replacement))
+                    .isEqualTo(value));
+    assertThat(cost.cpuTime()).isLessThan(Duration.ofSeconds(5));
   }
 }

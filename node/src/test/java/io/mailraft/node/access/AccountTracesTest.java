@@ -11,6 +11,8 @@ import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.Target;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.v1.OpenApi;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionStage;
@@ -29,17 +31,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * An account calls every path of the served OpenAPI document, which includes the APIs of ZoneMTA
  * and Resend, and finds no trace of another account (I12).
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AccountTracesTest {
   /** Part of the name, domains, zone, tag, subject and recipients of the other account. */
@@ -183,7 +183,6 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
   }
 
   @Test
-  @Timeout(300)
   void i12_no_path_shows_a_trace_of_another_account_or_changes_its_data() throws Exception {
     List<Call> calls = calls();
     assertThat(calls).hasSizeGreaterThan(100);
@@ -202,7 +201,6 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
   }
 
   @Test
-  @Timeout(300)
   void the_search_for_traces_finds_them_with_the_role_read() throws Exception {
     for (String path :
         List.of("/zones", "/v1/messages", "/queued/deferred/default", "/v1/events")) {

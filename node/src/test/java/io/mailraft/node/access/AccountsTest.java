@@ -20,6 +20,8 @@ import io.mailraft.api.admin.RemoveKeyRequest;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.client.AdminRefusedException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.cluster.Await;
 import java.io.BufferedReader;
@@ -36,12 +38,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** Accounts of the cluster: logins by SMTP and HTTP, limits, console sessions, audit log. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class AccountsTest extends SendApiCase {
   private static final String PASSWORD = "correct horse";
   private static final String SESSION = "/v1/session";

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.ExternalAddress;
 import io.mailraft.testkit.FreePorts;
@@ -19,12 +21,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients can do without an account, by default and with the settings for containers. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ClientsWithoutAccountTest {
   private static final Path PACKAGING =
       Path.of(System.getProperty("mailraft.root", ".."), "packaging");

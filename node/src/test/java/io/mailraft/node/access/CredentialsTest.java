@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.mailraft.api.admin.Role;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.policy.http.HookServer;
 import io.mailraft.testkit.PluginJar;
@@ -23,12 +25,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Credentials with which a node calls applications, and who can see them. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class CredentialsTest {
   private static final String TO = "ada@example.net";
   private static final Pattern ADMIN_PATH = Pattern.compile("\"(/v1/admin/[a-z/-]+)\"");

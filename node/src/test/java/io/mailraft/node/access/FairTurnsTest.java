@@ -14,6 +14,8 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.WhyRequest;
 import io.mailraft.api.client.AdminClient;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
@@ -29,7 +31,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Accounts that share a zone and a receiver do not wait for each other, and do not suffer for each
  * other.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FairTurnsTest {
   private static final int BACKLOG = 2000;

@@ -2,6 +2,8 @@ package io.mailraft.node.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.cluster.Await;
@@ -16,14 +18,13 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that guess signed addresses at the listener for reports. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs({Prerequisite.MAIL_SRS, Prerequisite.PYTHON})
 final class ForgedAddressesTest {
   private static final String FORGED = "SRS0=0123456789=KK=example.org=alice@srs.example.com";
 

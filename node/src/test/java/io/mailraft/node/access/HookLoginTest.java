@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.api.admin.Role;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.DkimSignatures;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink;
@@ -21,12 +23,11 @@ import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Logins that hooks check: their limits, and the listeners that require them. */
-@Tag("slow")
+@Needs(Prerequisite.DKIM_VERIFIERS)
 class HookLoginTest {
   private static final String TO = "ada@example.net";
   private static final String LOGIN =

@@ -11,6 +11,8 @@ import com.sun.net.httpserver.HttpServer;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.ListSessionsRequest;
 import io.mailraft.api.admin.SessionInfo;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
@@ -40,7 +42,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +49,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Single sign-on with invalid answers of the provider, and with callbacks of strangers. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HostileSignOnTest {
   private static final String CLAIMS = "'sub': 'ann', 'aud': 'mailraft'";

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.DkimSignatures;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.SmtpSender;
@@ -25,14 +27,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which mail gets which DKIM signatures, on all paths into the queue. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs(Prerequisite.DKIM_VERIFIERS)
 class SigningTest {
   private static final String TO = "ada@example.net";
   private static final String BOSS = "From: <boss@example.com>";

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.delivery.tls.StsPolicyStore.Stored;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
@@ -13,11 +15,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class ReplicatedStsPoliciesTest {
   private static final String POLICY =
       "version: STSv1\nmode: enforce\nmx: mx.example\nmax_age: %d\n";

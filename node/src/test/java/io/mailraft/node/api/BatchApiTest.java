@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.cluster.Await;
@@ -19,14 +21,13 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Send API over HTTP: batches and their templates. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class BatchApiTest extends SendApiCase {
   private static final Pattern REPEATED = Pattern.compile("^(\\{\\{#list}})?(.*?)%(\\d+)(.*)$");
 

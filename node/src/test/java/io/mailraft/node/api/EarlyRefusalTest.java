@@ -2,17 +2,18 @@ package io.mailraft.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.SendApiCase;
 import java.util.Collections;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Requests that are refused while their bodies still arrive. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class EarlyRefusalTest extends SendApiCase {
   /** The end of the reading meets the arrival of a piece in about one of 1,000 requests. */
   private static final int REQUESTS = 4_000;

@@ -2,6 +2,8 @@ package io.mailraft.node.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.SendApiCase;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -14,13 +16,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests that read many rows let other requests run. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class LongReadsTest extends SendApiCase {
   private static final int MESSAGE_COUNT = 10;
   private static final int RECIPIENTS = 1000;

@@ -2,8 +2,9 @@ package io.mailraft.node.api;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.SendApiCase;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,15 +14,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The OpenAPI document of a node, with the calls of all APIs, in the tools of its users. The tests
- * are skipped unless {@code NODE_PATH} names a directory with the npm packages of {@code .ci/run}.
- */
-@Tag("slow")
+/** The OpenAPI document of a node, with the calls of all APIs, in the tools of its users. */
+@Needs(Prerequisite.OPENAPI_TOOLS)
 class OpenApiToolsTest extends SendApiCase {
   private static final long TOOL_SECONDS_MAX = 300;
   private static final String LINTER = "node_modules/@redocly/cli/bin/cli.js";
@@ -32,11 +29,7 @@ class OpenApiToolsTest extends SendApiCase {
 
   @BeforeEach
   void createProject() throws Exception {
-    Path modules = Path.of(System.getenv().getOrDefault("NODE_PATH", "missing")).toAbsolutePath();
-    for (String name :
-        List.of("@redocly/cli", "openapi-typescript", "openapi-fetch", "typescript")) {
-      assumeTrue(Files.isDirectory(modules.resolve(name)), name + " is not in NODE_PATH");
-    }
+    Path modules = Path.of(System.getenv().getOrDefault("NODE_PATH", "")).toAbsolutePath();
     // Node.js ignores NODE_PATH for ECMAScript modules.
     Files.createSymbolicLink(project.resolve("node_modules"), modules);
     Files.writeString(project.resolve("openapi.json"), get("/v1/openapi.json").body());

@@ -2,73 +2,36 @@ package io.mailraft.node.api;
 
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.cluster.Await;
-import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls of Resend's API with the official library for Node.js. */
-@Tag("slow")
+@Needs(Prerequisite.RESEND)
 class ResendApiTest extends SendApiCase {
-  private static final String LIBRARY = "resend@6.45.0";
-  private static final long NPM_SECONDS = 120;
 
-  private static final Path MODULES =
-      Path.of(System.getProperty("mailraft.root", ".."), "node/target/npm");
-
-  @BeforeAll
-  static void install() throws Exception {
-    if (run("node", "-e", "require('resend')").isEmpty()) {
-      assumeTrue(
-          run(
-                      "npm",
-                      "install",
-                      "--prefix",
-                      MODULES.toString(),
-                      "--no-audit",
-                      "--no-fund",
-                      "--no-package-lock",
-                      "--ignore-scripts",
-                      LIBRARY)
-                  .isPresent()
-              && run("node", "-e", "require('resend')").isPresent(),
-          LIBRARY + " cannot be installed here");
-    }
-  }
-
-  /** Runs a program. Returns its output; empty if it is not installed or fails. */
-  static Optional<String> run(String... command) throws Exception {
+  /** Runs a program that must succeed, and returns its output. */
+  static String run(String... command) throws Exception {
     return run(Map.of(), command);
   }
 
-  private static Optional<String> run(Map<String, String> environment, String... command)
-      throws Exception {
+  private static String run(Map<String, String> environment, String... command) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().putIfAbsent("NODE_PATH", MODULES.resolve("node_modules").toString());
     builder.environment().putAll(environment);
     builder.environment().put("RESEND_API_KEY", "re_123");
-    Process process;
-    try {
-      process = builder.start();
-    } catch (IOException e) {
-      return Optional.empty();
-    }
+    Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor(NPM_SECONDS, TimeUnit.SECONDS)).isTrue();
-    return process.exitValue() == 0 ? Optional.of(output) : Optional.empty();
+    assertThat(process.waitFor()).as(output).isZero();
+    return output;
   }
 
   /** Returns the results of calls of the library, each with data and error. */
@@ -86,7 +49,7 @@ class ResendApiTest extends SendApiCase {
         """
             .formatted("() => " + String.join(", () => ", calls));
     Map<String, String> environment = Map.of("RESEND_BASE_URL", node.http().url() + "/");
-    return new ObjectMapper().readTree(run(environment, "node", "-e", script).orElseThrow());
+    return new ObjectMapper().readTree(run(environment, "node", "-e", script));
   }
 
   @Test

@@ -10,6 +10,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.api.admin.Role;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
@@ -45,7 +49,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,7 +59,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and Go 3.16, by their source code. Strict batches and webhooks are here too, because they need
  * settings.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class ResendLibrariesTest {
   private static final String SECRET = "whsec_" + Base64.getEncoder().encodeToString(new byte[24]);
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -322,24 +325,23 @@ final class ResendLibrariesTest {
   }
 
   @Test
+  @Needs(Prerequisite.RESEND)
   void the_library_for_node_verifies_webhooks() throws Exception {
-    ResendApiTest.install();
     String id =
         send("hook", ", 'cc': 'unknown@example.net', 'tags': [{'name': 'kind', 'value': 'hook'}]");
     Await.until(TIMEOUT, "three events", () -> WEBHOOKS.size() == 3);
 
     String events =
         ResendApiTest.run(
-                "node",
-                "-e",
-                """
+            "node",
+            "-e",
+            """
     const resend = new (require("resend").Resend)("re_123");
     for (const { payload, ...headers } of %s) {
       const { type, data } = resend.webhooks.verify({ payload, headers, webhookSecret: "%s" });
       console.log(type, data.email_id, data.to.join(), data.tags.kind, data.bounce?.type ?? "-");
     }"""
-                    .formatted(JSON.writeValueAsString(WEBHOOKS), SECRET))
-            .orElseThrow();
+                .formatted(JSON.writeValueAsString(WEBHOOKS), SECRET));
 
     assertThat(events.lines())
         .containsExactlyInAnyOrder(

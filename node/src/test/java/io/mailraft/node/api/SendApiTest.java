@@ -7,6 +7,8 @@ import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.Target;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -25,14 +27,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Send API over HTTP: single messages, their status, and the API documents. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class SendApiTest extends SendApiCase {
   private static final Pattern LINK = Pattern.compile("(?:src|href)=\"([^\"]+)\"");
 

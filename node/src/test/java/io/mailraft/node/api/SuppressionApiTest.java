@@ -3,17 +3,18 @@ package io.mailraft.node.api;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.cluster.Await;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.util.Locale;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** HTTP calls for the suppression list, and what they mean for mail. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class SuppressionApiTest extends SendApiCase {
   private static final String LIST = "/v1/suppressions";
   private static final String CSV = "/v1/suppressions.csv";

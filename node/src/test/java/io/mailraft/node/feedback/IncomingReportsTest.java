@@ -15,6 +15,8 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
@@ -33,7 +35,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -42,9 +43,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Bounces and complaints that reach a node by SMTP after the message was delivered. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs(Prerequisite.PYTHON)
 class IncomingReportsTest {
   private static final Pattern ID = Pattern.compile("\"id\":\"([0-9a-f]{18})\"");
 
@@ -371,6 +372,7 @@ class IncomingReportsTest {
   }
 
   @Test
+  @Needs(Prerequisite.SWAKS)
   void swaks_can_neither_relay_nor_use_a_forged_return_path() throws Exception {
     deliver("victim@forged.example", "other@forged.example");
     String forged = returnPath("victim@forged.example").replaceFirst("-1-", "-2-");

@@ -3,6 +3,8 @@ package io.mailraft.node.feedback;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
@@ -30,7 +32,6 @@ import org.eclipse.angus.mail.dsn.MultipartReport;
 import org.eclipse.angus.mail.smtp.SMTPMessage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Delivery status notifications of a node. Angus Mail submits the mail, and reads the notifications
  * together with Python's module {@code email}.
  */
-@Tag("slow")
+@Needs(Prerequisite.PYTHON)
 class NotificationsTest {
   private static final String ORIGINAL =
       """

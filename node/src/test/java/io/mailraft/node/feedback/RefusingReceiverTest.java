@@ -11,6 +11,8 @@ import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
@@ -35,13 +37,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Automatic actions of one node, with receivers that refuse mail. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RefusingReceiverTest {
   private static final String BUSY = "451 4.3.2 System not accepting network messages";

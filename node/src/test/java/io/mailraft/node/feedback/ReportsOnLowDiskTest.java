@@ -2,16 +2,17 @@ package io.mailraft.node.feedback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The listener for reports of a node whose disk will soon be full. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ReportsOnLowDiskTest {
   @Test
   void i13_strangers_cannot_use_the_last_disk_space(@TempDir Path directory) throws Exception {

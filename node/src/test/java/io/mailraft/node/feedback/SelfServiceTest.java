@@ -19,6 +19,8 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.WebhookInfo;
 import io.mailraft.api.admin.WebhooksGrpc;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -40,13 +42,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Accounts that manage their own API keys and webhooks, on a real node. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SelfServiceTest {
   private static final ObjectMapper JSON = new ObjectMapper();

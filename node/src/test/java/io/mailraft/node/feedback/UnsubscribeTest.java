@@ -6,6 +6,8 @@ import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.DkimSignatures;
 import io.mailraft.node.rig.SmtpSender;
 import io.mailraft.node.rig.TestNode;
@@ -33,14 +35,13 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One-click unsubscribe, and the entries of the suppression list that it adds. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs({Prerequisite.OPENSSL, Prerequisite.DKIM_VERIFIERS})
 class UnsubscribeTest {
   private static final Pattern LINK =
       Pattern.compile("(?m)^List-Unsubscribe: <https://unsubscribe.example.com(/u/[\\w-]+)>$");

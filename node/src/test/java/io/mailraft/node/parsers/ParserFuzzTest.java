@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +14,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Jazzer targets for all parsers of foreign input. The first line of an input names the parser. A
  * normal build runs the seeds and the stored findings; {@code torture/fuzz} searches for new ones.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ParserFuzzTest {
   private static final int SHAPE_BYTES_MAX = 200;
   private static final int SHAPES_PER_SEED = 7;

@@ -2,9 +2,10 @@ package io.mailraft.node.parsers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs {@link GrowthCheck} for all parsers of foreign input. {@code -Dmailraft.parsers=spf,csv}
  * selects some of them.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ParserGrowthTest {
   static Stream<ForeignParser> parsers() {
     String names = System.getProperty("mailraft.parsers", "");

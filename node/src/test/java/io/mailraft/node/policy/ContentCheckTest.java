@@ -2,8 +2,9 @@ package io.mailraft.node.policy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.BrokenRspamd;
 import io.mailraft.node.rig.OpenDkim;
 import io.mailraft.node.rig.TestNode;
@@ -18,7 +19,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Content checks of a node: a milter that obeys headers, OpenDKIM, the example in {@code
  * ops/examples/scanner}, and an HTTP server that does not answer like rspamd.
  */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs({Prerequisite.PYTHON_MILTER, Prerequisite.OPENDKIM, Prerequisite.DKIM_VERIFIERS})
 class ContentCheckTest {
   private static final Path EXAMPLE =
       Path.of(System.getProperty("mailraft.root", ".."), "ops", "examples", "scanner");
@@ -50,8 +50,6 @@ class ContentCheckTest {
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    assumeTrue(TestMilter.isInstalled(), "needs the package python3-milter");
-    assumeTrue(OpenDkim.isInstalled(), "needs the package opendkim");
     milter = TestMilter.onPort();
     example = TestMilter.onPort(Files.newInputStream(EXAMPLE.resolve("card_numbers.py")));
     openDkim = new OpenDkim(directory);

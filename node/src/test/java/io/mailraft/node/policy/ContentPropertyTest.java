@@ -4,8 +4,9 @@ import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.DkimVerifier;
 import io.mailraft.testkit.SessionStage;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Generated messages pass a footer, header rules, the conversion to 7 bit and the signer. Python's
  * package email judges what arrives.
  */
-@Tag("slow")
+@Needs(Prerequisite.DKIM_VERIFIERS)
 final class ContentPropertyTest {
   private static final int MESSAGES = 300;
 
@@ -35,9 +35,6 @@ final class ContentPropertyTest {
 
   @Test
   void i11_rules_change_only_what_they_name(@TempDir Path directory) throws Exception {
-    assumeTrue(
-        new ProcessBuilder("/usr/bin/python3", "-c", "import dkim, nacl").start().waitFor() == 0,
-        "needs the packages python3-dkim and python3-nacl");
     assertThat(python("generate", directory)).isEmpty();
     Map<String, byte[]> arrived = new ConcurrentHashMap<>();
     SmtpSink.Options options =

@@ -3,6 +3,8 @@ package io.mailraft.node.policy;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.cluster.Await;
@@ -20,12 +22,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Plugins from jars in a real node. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class PluginTest {
   private static final String TO = "ada@example.net";
   private static final String ZONES = "zones: { default: { $SINK }, bulk: { $SINK } }\n";

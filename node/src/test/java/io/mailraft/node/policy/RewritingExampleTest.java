@@ -12,6 +12,8 @@ import io.mailraft.api.admin.RewrittenAddress;
 import io.mailraft.api.admin.RewrittenRecipient;
 import io.mailraft.api.admin.TestRewritingRequest;
 import io.mailraft.api.admin.TestRewritingResponse;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink.Received;
 import io.mailraft.testkit.cluster.Await;
@@ -21,13 +23,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The example {@code ops/examples/rewriting} on a real node, and the trial of its rules. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RewritingExampleTest {
   private static final String CRON =

@@ -2,15 +2,15 @@ package io.mailraft.node.policy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.Rspamd;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink.Received;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Content checks of a node with rspamd. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs(Prerequisite.RSPAMD)
 class RspamdCheckTest {
   private Rspamd rspamd;
   private TestNode node;
@@ -27,7 +27,6 @@ class RspamdCheckTest {
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
-    assumeTrue(Rspamd.isInstalled(), "needs the package rspamd");
     rspamd = new Rspamd(directory);
     node =
         TestNode.in(directory)

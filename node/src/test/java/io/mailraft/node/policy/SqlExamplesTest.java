@@ -3,6 +3,8 @@ package io.mailraft.node.policy;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.cluster.Await;
@@ -16,12 +18,11 @@ import java.sql.Statement;
 import java.util.Base64;
 import org.h2.Driver;
 import org.h2.tools.Server;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The examples of plugins with a SQL database, with a real database. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class SqlExamplesTest {
   private static final String TO = "ada@example.net";
   private static final Path EXAMPLES =

@@ -2,8 +2,9 @@ package io.mailraft.node.postfix;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SmtpSink;
@@ -12,17 +13,15 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Programs that used the sendmail command of Postfix, and devices with old TLS. */
-@Tag("slow")
+@Needs({Prerequisite.MSMTP, Prerequisite.PHP, Prerequisite.OPENSSL})
 final class LocalProgramsTest {
 
   private static final Pattern EXAMPLE = Pattern.compile("(?s)# /etc/msmtprc\n(.*?)```");
@@ -33,10 +32,6 @@ final class LocalProgramsTest {
   @BeforeAll
   static void start(@TempDir Path temporary) throws Exception {
     directory = temporary;
-    assumeTrue(
-        Stream.of("msmtp", "php", "openssl")
-            .allMatch(name -> Files.isExecutable(Path.of("/usr/bin", name))),
-        "needs the packages msmtp, php-cli and openssl");
     run(
         "",
         "openssl",

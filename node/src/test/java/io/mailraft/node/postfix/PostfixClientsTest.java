@@ -7,9 +7,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.postfix.Comparison.Case;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SinkScript;
@@ -25,12 +26,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What Postfix accepts from a client, a node accepts, and both send the same. */
-@Tag("slow")
+@Needs({Prerequisite.ROOT, Prerequisite.POSTFIX, Prerequisite.SASL})
 final class PostfixClientsTest {
   private static final String EHLO = "EHLO client.example";
   private static final String MAIL = "MAIL FROM:<ann@example.com>";
@@ -42,9 +42,6 @@ final class PostfixClientsTest {
   @Test
   void the_differences_are_those_in_the_documentation(@TempDir Path ours, @TempDir Path theirs)
       throws Exception {
-    assumeTrue(
-        PostfixProcess.isAvailable() && Files.exists(Path.of("/usr/sbin/saslpasswd2")),
-        "needs root, and the packages postfix and sasl2-bin");
     greetings();
     envelopes();
     sequences();

@@ -7,8 +7,9 @@ import static io.mailraft.testkit.SessionStage.EHLO;
 import static io.mailraft.testkit.SessionStage.MAIL;
 import static io.mailraft.testkit.SessionStage.QUIT;
 import static io.mailraft.testkit.SessionStage.RCPT;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.postfix.Comparison.Case;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionStage;
@@ -22,19 +23,17 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Postfix and a node deliver, defer and bounce the same mail at hosts with unusual replies. */
-@Tag("slow")
+@Needs({Prerequisite.ROOT, Prerequisite.POSTFIX})
 final class PostfixHostsTest {
   private final Map<String, SinkScript> hosts = new LinkedHashMap<>();
 
   @Test
   void the_differences_are_those_in_the_documentation(@TempDir Path ours, @TempDir Path theirs)
       throws Exception {
-    assumeTrue(PostfixProcess.isAvailable(), "needs root and the package postfix");
     acceptances();
     refusals();
     Comparison comparison = new Comparison();

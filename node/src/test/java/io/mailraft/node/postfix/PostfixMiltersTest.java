@@ -1,8 +1,9 @@
 package io.mailraft.node.postfix;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.postfix.Comparison.Case;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SinkScript;
@@ -19,12 +20,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each action of the milter protocol has the same effect in Postfix and in a node. */
-@Tag("slow")
+@Needs({Prerequisite.ROOT, Prerequisite.POSTFIX})
 final class PostfixMiltersTest {
   /** Index 1, 2 and so on in a packet: four bytes. */
   private static final String INDEX = "\0\0\0";
@@ -41,7 +41,6 @@ final class PostfixMiltersTest {
   @Test
   void the_differences_are_those_in_the_documentation(@TempDir Path ours, @TempDir Path theirs)
       throws Exception {
-    assumeTrue(PostfixProcess.isAvailable(), "needs root and the package postfix");
     decisions();
     headerChanges();
     otherChanges();

@@ -55,10 +55,6 @@ public final class OpenDkim implements AutoCloseable {
     Await.until(Duration.ofSeconds(20), "OpenDKIM accepts connections", this::accepts);
   }
 
-  public static boolean isInstalled() {
-    return Files.isExecutable(PROGRAM);
-  }
-
   private boolean accepts() {
     if (!process.isAlive()) {
       throw new IllegalStateException("OpenDKIM ended with status " + process.exitValue());

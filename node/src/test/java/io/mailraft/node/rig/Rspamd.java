@@ -49,10 +49,6 @@ public final class Rspamd implements AutoCloseable {
     }
   }
 
-  public static boolean isInstalled() {
-    return Files.isExecutable(PROGRAM);
-  }
-
   private boolean accepts() {
     if (!process.isAlive()) {
       throw new IllegalStateException("rspamd ended with status " + process.exitValue());

@@ -3,6 +3,8 @@ package io.mailraft.node.rig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,12 +20,11 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Failures of a node in the process of a test. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class TestNodeTest {
   private static final Pattern SERVER_PORT =
       Pattern.compile("(?:servers: \\['127.0.0.1:|port: )(\\d+)");

@@ -28,7 +28,6 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -41,7 +40,6 @@ import org.junit.jupiter.api.Test;
  * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
  * which counts as the last release.
  */
-@Tag("slow")
 class ReleasedLogTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
   private static final int LOGS = 20;

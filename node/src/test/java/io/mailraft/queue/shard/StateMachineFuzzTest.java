@@ -13,6 +13,8 @@ import io.mailraft.api.log.Record.KindCase;
 import io.mailraft.api.stored.StoredDrains;
 import io.mailraft.api.stored.StoredMembers;
 import io.mailraft.api.stored.StoredSuspension;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.control.AutomaticActionState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.KeyValueTable;
@@ -34,7 +36,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -47,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A normal build runs random seeds and the stored findings; {@code torture/fuzz} searches for new
  * ones.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class StateMachineFuzzTest {
   private static final int SEEDS = 40;
   private static final int SEED_STEP_BYTES = 75;

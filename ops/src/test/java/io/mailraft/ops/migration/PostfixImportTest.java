@@ -2,7 +2,6 @@ package io.mailraft.ops.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
@@ -11,6 +10,8 @@ import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.rewriting.Rewriting;
 import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,10 +49,10 @@ final class PostfixImportTest {
 
   /** The files that Debian's package creates, changed by Postfix's own tool. */
   @Test
+  @Needs(Prerequisite.POSTFIX)
   void the_files_of_debian_are_converted() throws Exception {
     Path debian = Path.of("/usr/share/postfix");
     Path tool = Path.of("/usr/sbin/postconf");
-    assumeTrue(Files.exists(debian.resolve("main.cf.debian")), "Postfix is not installed");
     write(
         "main.cf",
         Files.readString(debian.resolve("main.cf.debian"))

@@ -4,18 +4,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.hook.HookLimits.OnError;
 import io.mailraft.delivery.compute.RunawayException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hooks without threads of their own, like scripts. */
-@Tag("slow")
 class BoundHookTest {
   @Test
+  @InTier(Tier.STRESS)
   void i13_a_computation_that_never_ends_is_not_skipped_like_an_error() {
     BoundHook hook =
         new BoundHook(

@@ -35,14 +35,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Logins that an application in ZoneMTA's format checks, and the limits on failed ones. */
-@Tag("slow")
 final class ZoneMtaLoginTest extends AuthenticatorCase {
   private static final Duration IMPATIENCE = Duration.ofMillis(300);
 

@@ -3,16 +3,17 @@ package io.mailraft.policy.http;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.hook.HttpHookConfig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.TestAuthority;
 import io.mailraft.testkit.WebhookReceiver;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.time.Duration;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class HookClientTest {
   @Test
   void a_failed_connection_names_the_server_but_not_the_rest_of_the_url() {

@@ -2,8 +2,9 @@ package io.mailraft.policy.milter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.plugin.Decision;
 import io.mailraft.policy.milter.MilterReply.Action;
 import java.io.ByteArrayInputStream;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The milter protocol with a milter that uses Sendmail's own library. */
+@Needs(Prerequisite.PYTHON_MILTER)
 final class MilterSessionTest {
   private static Optional<TestMilter> milter = Optional.empty();
 
@@ -30,7 +32,6 @@ final class MilterSessionTest {
 
   @BeforeAll
   static void start() throws Exception {
-    assumeTrue(TestMilter.isInstalled(), "needs the package python3-milter");
     milter = Optional.of(TestMilter.onPort());
   }
 

@@ -12,7 +12,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Running milter with Sendmail's library (Debian package python3-milter). */
@@ -35,12 +34,6 @@ public final class TestMilter implements AutoCloseable {
       script.transferTo(input);
     }
     Await.until(Duration.ofSeconds(20), "the milter accepts connections", this::accepts);
-  }
-
-  /** Returns whether the milter can run here. */
-  public static boolean isInstalled() throws IOException, InterruptedException {
-    Process test = new ProcessBuilder(PYTHON.toString(), "-c", "import Milter").start();
-    return test.waitFor(20, TimeUnit.SECONDS) && test.exitValue() == 0;
   }
 
   private static InputStream obedient() {

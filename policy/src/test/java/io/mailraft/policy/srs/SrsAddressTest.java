@@ -3,6 +3,8 @@ package io.mailraft.policy.srs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.policy.srs.SrsAddress.Reversed;
 import java.io.IOException;
 import java.time.Duration;
@@ -58,6 +60,7 @@ final class SrsAddressTest {
   }
 
   @Test
+  @Needs(Prerequisite.MAIL_SRS)
   void another_implementation_makes_the_same_addresses_and_reads_ours() throws Exception {
     Instant now = Instant.now();
     List<String> ours = SENDERS.stream().map(sender -> forward(sender, now)).toList();

@@ -9,6 +9,8 @@ import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.policy.suppression.SuppressionList.Author;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
@@ -34,13 +36,12 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Suppression list in a real control group. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SuppressionListTest {
   private Path directory;

@@ -3,18 +3,19 @@ package io.mailraft.queue.grants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.Rate;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.grants.SlotSimulation.Faults;
 import io.mailraft.queue.grants.SlotSimulation.Latency;
 import io.mailraft.queue.grants.SlotSimulation.Plant;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests of I7 on random runs of a simulated cluster, with and without seeded bugs. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class SimulatedClusterTest {
 
   /**

@@ -2,18 +2,19 @@ package io.mailraft.queue.grants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.grants.QuotaSimulation.Plant;
 import io.mailraft.queue.grants.QuotaSimulation.Settings;
 import io.mailraft.queue.grants.QuotaSimulation.Window;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests of quotas on random runs of a simulated cluster, with and without seeded bugs. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class SimulatedQuotaTest {
   private static final int SECONDS = 200;
 

@@ -3,6 +3,9 @@ package io.mailraft.queue.health;
 import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.TestTimeout;
@@ -11,14 +14,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Running nodes with different settings, as during a rolling change. */
-@Tag("long")
+@InTier(Tier.ZONES)
+@RunsAlone
 class UnequalSettingsTest {
   @TempDir private Path directory;
 

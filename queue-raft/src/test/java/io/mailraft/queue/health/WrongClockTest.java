@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.mailraft.api.log.Envelope;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.model.ClaimedDelivery;
@@ -20,12 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Running nodes whose wall clocks are wrong. */
-@Tag("long")
+@InTier(Tier.ZONES)
 class WrongClockTest {
   private static final Duration ERROR = Duration.ofHours(2);
   private static final long MINUTE = Duration.ofMinutes(1).toMillis();

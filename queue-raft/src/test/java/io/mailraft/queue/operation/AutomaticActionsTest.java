@@ -9,6 +9,8 @@ import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.AutomaticActionState;
@@ -17,11 +19,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Automatic actions: counting, their changes over time, and their replication. */
+@InTier(Tier.CLUSTER)
 class AutomaticActionsTest {
   @TempDir private Path directory;
 
@@ -149,7 +151,6 @@ class AutomaticActionsTest {
   }
 
   @Test
-  @Tag("slow")
   void i10_actions_apply_to_all_nodes_and_survive_the_leader() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
       cluster.startAll();

@@ -3,6 +3,8 @@ package io.mailraft.queue.operation;
 import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.ClusterDocument;
@@ -19,14 +21,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
+@InTier(Tier.CLUSTER)
 class ClusterDocumentsTest {
   private static final Duration TIMEOUT = TestTimeout.MAX;
   @TempDir private Path directory;

@@ -3,6 +3,8 @@ package io.mailraft.queue.operation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.NodeDrain;
@@ -12,11 +14,10 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class DrainsTest {
   @TempDir private Path directory;
 

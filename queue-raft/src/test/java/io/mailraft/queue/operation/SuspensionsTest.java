@@ -8,6 +8,8 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.WriteEntries;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
@@ -30,12 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Suspended zones, domains, sites and accounts, from the suspension to the claims. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class SuspensionsTest {
   private static final SuspensionTarget ACCOUNT = new SuspensionTarget(Kind.ACCOUNT, "shop");
   private static final SuspensionTarget DOMAIN = new SuspensionTarget(Kind.DOMAIN, "a.example");

@@ -25,6 +25,8 @@ import io.mailraft.api.link.SitesQuestion;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.NotLeaderException;
@@ -46,11 +48,9 @@ import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests of a client and its server over a real socket, with a service that the test controls. */
-@Tag("slow")
 class PeerClientTest {
   private static final Record RECORD = Record.getDefaultInstance();
 
@@ -309,6 +309,7 @@ class PeerClientTest {
   }
 
   @Test
+  @InTier(Tier.STRESS)
   void a_frozen_peer_is_detected() throws Exception {
     try (Relay relay = new Relay(server.getPort());
         PeerClient frozenClient =

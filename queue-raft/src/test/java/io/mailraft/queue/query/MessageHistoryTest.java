@@ -20,6 +20,8 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.EventKind;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
@@ -46,15 +48,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Timelines, search and the event stream. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
+@InTier(Tier.CLUSTER)
 class MessageHistoryTest {
   private static final ReplyCategory NONE = ReplyCategory.REPLY_CATEGORY_UNSPECIFIED;
   private static final Duration SHORT = Duration.ofMillis(20);

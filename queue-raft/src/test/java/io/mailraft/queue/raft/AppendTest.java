@@ -2,20 +2,19 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.auth.RaftPortFilter;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests of a follower with successive leaders, which the test simulates. */
-@Tag("slow")
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class AppendTest {
   private static final long NONE = -1;
 

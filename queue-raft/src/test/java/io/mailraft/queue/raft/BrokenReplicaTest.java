@@ -8,6 +8,8 @@ import com.google.protobuf.UnknownFieldSet;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.RaiseLevel;
 import io.mailraft.api.log.Record;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.group.EntryApplier;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.FormatLevel;
@@ -23,17 +25,11 @@ import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of replicas that must stop. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class BrokenReplicaTest {
   @TempDir Path directory;
 

@@ -2,6 +2,8 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.TestTimeout;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,13 +20,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.util.CodeInjectionForTesting;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Hundreds of leader changes under load, while the threads of Ratis pause at random. */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 @Isolated // The injected code runs for all nodes of this process.
 class ChangingLeadersTest {
   private static final int CHANGES = 400;

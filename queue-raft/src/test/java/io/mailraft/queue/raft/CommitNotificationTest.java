@@ -2,16 +2,16 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A follower learns of a commit from a notification, before the next heartbeat. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class CommitNotificationTest {
   private static final int ENTRIES = 40;
 
@@ -24,7 +24,6 @@ class CommitNotificationTest {
   @TempDir Path directory;
 
   @Test
-  @Timeout(300)
   void a_notified_follower_applies_a_single_entry_before_the_next_heartbeat() throws Exception {
     try (TestCluster cluster =
         TestCluster.of(directory, 3).electionTimeout(ELECTION_TIMEOUT).startAll()) {

@@ -3,6 +3,8 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.ratis.LogSegmentReader;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.store.CorruptStoreException;
@@ -14,17 +16,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of flipped bits and truncated files on the disk of one node of three. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class DamageTest {
   private static final Random RANDOM = new Random(11);
   private static final int ENTRY_BYTES = 100_000;

@@ -2,18 +2,17 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.auth.RaftPortFilter;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests of a member whose log is empty, because no leader has sent an entry yet. */
-@Tag("slow")
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class EmptyVoterTest {
   @TempDir Path directory;
 

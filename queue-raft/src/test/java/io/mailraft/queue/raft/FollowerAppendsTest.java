@@ -3,6 +3,8 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.raft.host.RaftHost;
@@ -33,12 +35,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.util.CodeInjectionForTesting;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Events that reach a follower while it appends entries. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class FollowerAppendsTest {
   private static final int MISSED = 5;
 

@@ -2,6 +2,8 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -12,12 +14,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A call ends after the follower has stored an entry, and before it has acknowledged the entry. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class LostAcknowledgementTest {
   private final AtomicBoolean losesNext = new AtomicBoolean();
 

@@ -10,6 +10,8 @@ import io.mailraft.api.Baseline;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.auth.JoinClient;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.StorageRegistration;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Calls to a node of another {@link Baseline}, which lacks the services of this baseline. */
+@InTier(Tier.CLUSTER)
 class OtherBaselineTest {
   @TempDir private Path directory;
 

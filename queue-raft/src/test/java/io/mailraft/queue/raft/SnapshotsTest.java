@@ -2,6 +2,8 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,17 +14,11 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of snapshots, of the log that they replace, and of nodes that need one. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 public class SnapshotsTest {
   private static final int BODY_BYTES = 256 << 10;
   private static final long SNAPSHOT_LOG_BYTES = 4L << 20;
@@ -111,7 +107,7 @@ public class SnapshotsTest {
     }
   }
 
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
   @Test
   void i9_a_node_catches_up_although_enough_is_logged_meanwhile_for_another_snapshot()
       throws Exception {

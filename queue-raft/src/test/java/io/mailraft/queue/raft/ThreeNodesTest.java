@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.store.AppliedPosition;
 import java.nio.file.Path;
@@ -19,17 +21,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of a group on three nodes. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class ThreeNodesTest {
   @TempDir Path directory;
 
@@ -102,7 +98,7 @@ class ThreeNodesTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   void i14_a_leader_is_replaced_at_its_request_while_a_blocked_write_holds_its_lock()
       throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 3).startAll()) {

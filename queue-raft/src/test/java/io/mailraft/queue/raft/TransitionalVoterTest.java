@@ -3,6 +3,8 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.MemberList;
@@ -16,12 +18,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.util.CodeInjectionForTesting;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Failure of one of two nodes while the other one is removed. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class TransitionalVoterTest {
   private static final String APPENDED = "RaftServerImpl.appendEntries.logComplete";
 

@@ -1,8 +1,9 @@
 package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.queue.FatalErrorCheck;
 import io.mailraft.queue.raft.ratis.VoteFile;
 import java.io.File;
@@ -14,18 +15,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Test of a vote before a power failure: ext4 on a loop device is shut down without a flush of its
  * journal, and mounted again.
  */
-@Tag("slow")
-@Timeout(300)
+@Needs({Prerequisite.LOOP_DEVICES, Prerequisite.PYTHON})
 class VotePowerCutTest {
   private static final RaftStorageMetadata FIRST =
       RaftStorageMetadata.valueOf(6, RaftPeerId.valueOf("n1"));
@@ -42,17 +39,6 @@ class VotePowerCutTest {
 
   @TempDir Path directory;
   private int disks;
-
-  @BeforeEach
-  void needsRoot() throws Exception {
-    assumeTrue(System.getProperty("user.name").equals("root"), "mounting a loop device needs root");
-    for (String program : List.of("mkfs.ext4", "python3", "mount")) {
-      assumeTrue(
-          new ProcessBuilder("/bin/sh", "-c", "command -v " + program).start().waitFor() == 0,
-          program + " is not installed");
-    }
-    assumeTrue(Files.exists(Path.of("/dev/loop-control")), "needs loop devices");
-  }
 
   /** Writer of a term and a vote. */
   private interface Votes {

@@ -10,6 +10,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
@@ -25,12 +27,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restore into a cluster of several nodes. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 final class BackupRestorerTest {
   private static final String ID = "backup-1";
 

@@ -10,6 +10,8 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.ShardRecoveryPlan;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
@@ -32,12 +34,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One shard loses its majority, while the control group and another shard keep theirs. */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 final class ShardOutTest {
 
   private static final String WAITING = "waiting";

@@ -8,6 +8,8 @@ import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.KeyValueTable;
@@ -25,12 +27,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The key-value store of the control group (I10). */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class KeyValueStoreTest {
   @TempDir Path directory;
 

@@ -6,6 +6,8 @@ import static io.mailraft.queue.QueueCluster.body;
 import static io.mailraft.queue.QueueCluster.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
@@ -15,12 +17,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Metrics and readiness of a node's replicas. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ReplicaHealthTest {
   @TempDir private Path directory;
 

@@ -2,6 +2,8 @@ package io.mailraft.queue.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
@@ -10,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Recipient domains that a sender has chosen so that their hash codes are equal. */
+@InTier(Tier.STRESS)
 class CollidingDomainsTest {
   private static final int BITS = 17;
 

@@ -10,6 +10,8 @@ import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -25,14 +27,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Applies random logs and compares the results with a model of idempotency keys: the first message
  * that is stored under a key answers for the key until the key is removed.
  */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class KeysPropertyTest {
   private static final int SEEDS = Integer.getInteger("mailraft.property.seeds", 60);
   private static final int ENTRIES = 200;

@@ -14,6 +14,8 @@ import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -29,11 +31,10 @@ import java.util.OptionalInt;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Domains with a limit on the number of claims of a node. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class LimitedLanesTest {
   private static final String ZONE = "default";
 

@@ -41,11 +41,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Open notifications: from the end of a delivery to the record that stores the notification. */
-@Tag("slow")
 class NotificationTableTest {
   private static final Lane LANE = new Lane("bulk", "example.com");
   private static final long EPOCH = 7;

@@ -16,6 +16,8 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.ShardStateMachine.Fence;
 import io.mailraft.queue.shard.claim.ClaimOwner;
@@ -35,12 +37,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applies random logs and checks the invariants after every record. A failure names the seed. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ShardStateMachinePropertyTest {
   private static final int SEEDS = Integer.getInteger("mailraft.property.seeds", 25);
   private static final int ENTRIES = 150;

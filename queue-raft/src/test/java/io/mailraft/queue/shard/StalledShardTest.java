@@ -6,6 +6,8 @@ import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.JoinNode;
 import io.mailraft.api.log.Record;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.raft.NotLeaderException;
@@ -22,11 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Replica of a shard whose disk stalls within an entry, next to a control group that continues. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class StalledShardTest {
   private final ControlStateMachine control = new ControlStateMachine();
   private final MemoryStore controlStore = new MemoryStore(control.tables());

@@ -11,6 +11,8 @@ import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.SampleStatistics;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Namespace.Row;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Storage, queries and rules of the statistics, on one node. */
+@InTier(Tier.CLUSTER)
 class StatisticsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration DAY = Duration.ofDays(1);

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.store.Table.Removal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,13 +28,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Tests of the store in a RocksDB database. */
-@Tag("slow")
 class RocksStoreTest extends StoreContract {
   private static RocksMemory memory;
 
@@ -246,6 +246,7 @@ class RocksStoreTest extends StoreContract {
   }
 
   @Test
+  @InTier(Tier.STRESS)
   void many_flushes_of_rows_in_key_order_leave_few_files() throws Exception {
     RocksStore store = (RocksStore) store();
     int flushes = 400;

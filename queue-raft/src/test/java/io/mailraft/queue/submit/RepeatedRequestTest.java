@@ -5,6 +5,8 @@ import static io.mailraft.queue.QueueCluster.body;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
@@ -28,15 +30,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Repeated requests with the same idempotency key, on different nodes. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
+@InTier(Tier.CLUSTER)
 class RepeatedRequestTest {
   private static final int LARGE = 2 * Chunk.BYTES_MAX + 7;
 

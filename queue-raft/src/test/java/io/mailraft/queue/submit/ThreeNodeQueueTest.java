@@ -5,6 +5,8 @@ import static io.mailraft.queue.QueueCluster.body;
 import static io.mailraft.queue.QueueCluster.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink.Manner;
@@ -35,11 +37,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -49,8 +48,7 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
+@InTier(Tier.CLUSTER)
 class ThreeNodeQueueTest {
   private static final Duration CHECKSUM_TIMEOUT = Duration.ofSeconds(60);
   @TempDir private Path directory;

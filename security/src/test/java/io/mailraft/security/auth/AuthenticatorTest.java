@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.Credentials;
@@ -25,7 +27,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,7 +34,6 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
 
 /** Checks of credentials with a users file. */
-@Tag("slow")
 class AuthenticatorTest extends AuthenticatorCase {
   /** Hash of "U*U", from the tests of the first bcrypt implementation. */
   private static final String BCRYPT =
@@ -238,6 +238,7 @@ class AuthenticatorTest extends AuthenticatorCase {
   }
 
   @Test
+  @InTier(Tier.STRESS)
   void i13_guesses_from_many_addresses_do_not_keep_other_clients_out() throws Exception {
     Files.writeString(users(), "alice:" + PasswordHash.make("password", new SecureRandom()) + "\n");
     Authenticator authenticator = byFile();

@@ -7,6 +7,8 @@ import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.security.account.AccessFixtures;
@@ -30,7 +32,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Logins with accounts of the cluster, and their end. No cached login expires during a test,
  * because the monotonic clock stands still.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ClusterLoginTest extends AuthenticatorCase {
   private static final String PASSWORD = "correct horse";
   private static final AuthResult EXPIRED =

@@ -19,6 +19,10 @@ import io.mailraft.delivery.content.SigningKeySelector.Selection;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.mail.mime.UnsendableContentException;
@@ -53,13 +57,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Keys in a real control group, with a name server for their records. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DkimKeysTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -217,6 +220,7 @@ class DkimKeysTest {
   }
 
   @Test
+  @Needs(Prerequisite.OPENSSL)
   void key_files_are_imported_once_and_not_again_after_their_removal() throws Exception {
     Path files = Files.createDirectories(directory.resolve("keys"));
     Path pkcs1 = files.resolve("file.example.old.pem");
@@ -273,6 +277,7 @@ class DkimKeysTest {
   }
 
   @Test
+  @Needs({Prerequisite.DKIM_VERIFIERS, Prerequisite.OPENSSL})
   void the_provider_of_the_cluster_document_signs_in_addition() throws Exception {
     Map<String, String> records = new HashMap<>();
     for (String domain : List.of("shop.example", "relay.example")) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
@@ -18,12 +20,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotation in a cluster with {@code node.secretsKeyFile}, which only the operator changes. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class OperatorKeyRotationTest {
   private static final String NEW_KEY = "0123456789abcdef".repeat(4) + "\n";
   private static final int SECRETS = 20;

@@ -1,11 +1,11 @@
 package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.mailraft.api.SocketOwner;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.ops.Main;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.PeerCertificate;
@@ -36,15 +36,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.Help.Ansi;
 
 /** Authentication of clients, and the HTTP hook that checks each message. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs(Prerequisite.CURL)
 class AccessTest {
   /** Line that {@code htpasswd -B} wrote for the password s3cret. */
   private static final String ALICE =
@@ -83,7 +82,6 @@ class AccessTest {
   @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     directory = temporary;
-    assumeTrue(run("curl", "--version").status() == 0, "curl is not usable");
     sink = SmtpSink.start(SmtpSink.Options.of(received::add));
     hookServer = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     hookServer.createContext("/config", this::answer);
@@ -194,11 +192,8 @@ class AccessTest {
   }
 
   @Test
+  @Needs(Prerequisite.SWAKS)
   void the_received_header_names_the_account_and_the_tls_version() throws Exception {
-    assumeTrue(
-        run("perl", "-e", "use Net::SSLeay;").status() == 0
-            && run("swaks", "--version").status() == 0,
-        "swaks is not usable");
     CommandResult result =
         run(
             "swaks",
@@ -370,8 +365,8 @@ class AccessTest {
       """;
 
   @Test
+  @Needs({Prerequisite.ROOT, Prerequisite.PYTHON})
   void the_admin_token_is_not_sent_to_a_process_of_another_user() throws Exception {
-    assumeTrue(SocketOwner.self() == 0, "needs root");
     Path token = node.dataDirectory().resolve("admin.token");
     Process impostor =
         new ProcessBuilder("runuser", "-u", "nobody", "--", "python3", "-c", IMPOSTOR)

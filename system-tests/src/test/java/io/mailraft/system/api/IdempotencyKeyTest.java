@@ -2,6 +2,8 @@ package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.UsesThreeNodes;
@@ -28,7 +30,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -54,7 +55,7 @@ class IdempotencyKeyTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
   void i2_2000_requests_are_delivered_once_although_the_leader_is_killed() throws Exception {
     posts(2_000);
   }

@@ -3,6 +3,8 @@ package io.mailraft.system.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.LocalCluster;
@@ -18,12 +20,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Correct and wrong passwords of SMTP and HTTP clients must not appear in the log. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class PasswordInLogTest {
   private static final String CORRECT = "Correct-Horse-7-Battery";
   private static final String WRONG = "Wrong-Horse-8-Battery";

@@ -1,8 +1,9 @@
 package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
@@ -18,13 +19,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Submissions from common SMTP clients. Clients that are not installed are skipped. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ThirdPartyClientsTest {
   private final Queue<SmtpSink.Received> received = new ConcurrentLinkedQueue<>();
@@ -63,16 +62,6 @@ class ThirdPartyClientsTest {
     return process.exitValue();
   }
 
-  private void assumeInstalled(String... probe) throws Exception {
-    boolean installed;
-    try {
-      installed = run(Path.of("/dev/null"), probe) == 0;
-    } catch (IOException e) {
-      installed = false;
-    }
-    assumeTrue(installed, String.join(" ", probe) + " is not usable");
-  }
-
   private void submit(String client, Path input, String... command) throws Exception {
     assertThat(run(input, command)).as(() -> client + ": " + output()).isZero();
     Await.until(
@@ -109,8 +98,8 @@ class ThirdPartyClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.SWAKS)
   void swaks_submits_a_message() throws Exception {
-    assumeInstalled("swaks", "--version");
     submit(
         "swaks",
         Path.of("/dev/null"),
@@ -126,8 +115,8 @@ class ThirdPartyClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.CURL)
   void curl_submits_a_message() throws Exception {
-    assumeInstalled("curl", "--version");
     submit(
         "curl",
         Path.of("/dev/null"),
@@ -144,8 +133,8 @@ class ThirdPartyClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.PYTHON)
   void python_smtplib_submits_a_message() throws Exception {
-    assumeInstalled("python3", "-c", "import smtplib");
     List<String> lines =
         Arrays.asList(
             "import smtplib, sys",
@@ -163,8 +152,8 @@ class ThirdPartyClientsTest {
   }
 
   @Test
+  @Needs(Prerequisite.NODEMAILER)
   void nodemailer_submits_a_message() throws Exception {
-    assumeInstalled("node", "-e", "require('nodemailer')");
     String program =
         "require('nodemailer').createTransport({host: '127.0.0.1', port: "
             + node.smtp().getPort()

@@ -1,12 +1,13 @@
 package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.testkit.SessionStage;
@@ -23,8 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the curl commands of ZoneMTA's documentation against a node, and compares the responses with
  * the documented ones. Only the port and values that differ for each message can differ.
  */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs({Prerequisite.CURL, Prerequisite.SHELL})
 class ZoneMtaExamplesTest {
   private static final String BUSY = "450 4.3.2 Service currently unavailable";
   private static final String ID = "[0-9a-f]{18}";
@@ -93,13 +92,6 @@ class ZoneMtaExamplesTest {
   void stop() throws IOException {
     calls.close();
     run.close();
-  }
-
-  @BeforeAll
-  static void needsCurl() throws Exception {
-    boolean isInstalled =
-        new ProcessBuilder("/bin/sh", "-c", "command -v curl").start().waitFor() == 0;
-    assumeTrue(isInstalled, "curl is not installed");
   }
 
   /** Runs a documented command and returns its output. */

@@ -1,7 +1,5 @@
 package io.mailraft.system.cluster;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.LoopDisk;
@@ -19,13 +17,8 @@ public final class NodeDisks implements AutoCloseable {
 
   private final Map<String, LoopDisk> disks = new LinkedHashMap<>();
 
-  /**
-   * Creates the disks below a directory. Skips the test if this machine does not support loop
-   * devices.
-   */
+  /** Creates the disks below a directory. */
   public static NodeDisks create(Path directory, int nodes) throws IOException {
-    assumeTrue(
-        LoopDisk.unavailable().isEmpty(), () -> "LoopDisk " + LoopDisk.unavailable().orElseThrow());
     NodeDisks result = new NodeDisks();
     try {
       for (int n = 1; n <= nodes; n++) {

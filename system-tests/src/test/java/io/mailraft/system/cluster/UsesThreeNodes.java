@@ -1,10 +1,11 @@
 package io.mailraft.system.cluster;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -15,6 +16,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @Execution(ExecutionMode.SAME_THREAD)
 public @interface UsesThreeNodes {}

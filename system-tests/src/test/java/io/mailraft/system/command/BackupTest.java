@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.BackupEncoder;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupRecord;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.backup.BackupFile;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
@@ -31,12 +33,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backup of a cluster, and restore into a new one. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class BackupTest {
   private static final Pattern LINK_TOKEN = Pattern.compile("#login=(\\S+)");
   private static final int MESSAGES = 8;

@@ -11,6 +11,8 @@ import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.ops.backup.BackupFile;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.security.secrets.SecretsKey;
@@ -35,15 +37,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Rotation of the keys of three nodes that have joined by token. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Needs(Prerequisite.OPENSSL)
 class KeyRotationTest {
   private static final int BATCH = 40;
 

@@ -2,6 +2,8 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
@@ -15,11 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands for the queue and for many deliveries, on one node whose receiver refuses mail. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class MessageCommandsTest {
   private static final String HOUR = "delivery: { helo: \"${node}.example\", retry: [1h] }\n";
   private static final SinkScript REFUSING =

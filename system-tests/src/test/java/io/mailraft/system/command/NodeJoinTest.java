@@ -1,8 +1,11 @@
 package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink;
@@ -27,13 +30,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.Help.Ansi;
 
 /** A second machine joins a cluster that began as one node on loopback without certificates. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class NodeJoinTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Path SCRIPT = Path.of(System.getProperty("mailraft.root"), "mailraft");
@@ -199,10 +201,10 @@ class NodeJoinTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.MEMBERS)
+  @Needs(Prerequisite.FAKETIME)
   void nodes_that_were_killed_just_after_a_join_renew_their_expired_certificates()
       throws Exception {
-    assumeTrue(FakeClock.unavailable().isEmpty(), () -> FakeClock.unavailable().orElseThrow());
     settings("n1", 0, "cluster: { peers: { n1: \"127.0.0.1:%d\" } }".formatted(ports.get(6)));
     settings("n2", 3, "");
     Process first = startNode("n1");

@@ -2,6 +2,8 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink;
@@ -29,13 +31,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.Help.Ansi;
 
 /** A node that is started with {@code -d} and {@code --sink}, and whose settings change. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class NodeSettingsTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Path SCRIPT = Path.of(System.getProperty("mailraft.root"), "mailraft");

@@ -2,6 +2,8 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
@@ -22,11 +24,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands of operators on three nodes: suspended zones, held deliveries and removed zones. */
-@Tag("long")
+@InTier(Tier.VOLUME)
 class OperatorCommandsTest {
   private static final String BULK = "X-Sending-Zone: bulk";
   private static RecordingSink owned;

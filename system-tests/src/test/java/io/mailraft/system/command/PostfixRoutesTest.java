@@ -2,12 +2,13 @@ package io.mailraft.system.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.ops.migration.ImportedSettings;
 import io.mailraft.ops.migration.PostfixImport;
 import io.mailraft.router.EmailAddresses;
@@ -37,7 +38,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * For generated tables, the imported zones give each sender and recipient the next hop and login
  * that a running Postfix uses, or the import says that they do not.
  */
-@Tag("slow")
+@Needs({Prerequisite.ROOT, Prerequisite.POSTFIX, Prerequisite.SASL})
 final class PostfixRoutesTest {
   private static final Pattern ID = Pattern.compile("\\sid (\\w+)");
   private static final List<String> SENDERS =
@@ -83,8 +83,6 @@ final class PostfixRoutesTest {
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
   void next_hop_and_login_equal_those_of_postfix(int seed, @TempDir Path directory)
       throws Exception {
-    assumeTrue(
-        PostfixProcess.isAvailable(), "needs root, and the packages postfix and libsasl2-modules");
     String nameServer = PostfixProcess.nameServerAddress();
     try (FakeDnsServer dns = FakeDnsServer.on(nameServer, 53);
         SmtpSink mx = host(true);

@@ -2,6 +2,8 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SmtpSink;
@@ -22,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Help.Ansi;
 
@@ -30,7 +31,7 @@ import picocli.CommandLine.Help.Ansi;
  * Compares {@code mailraft route} with the zone that delivers the mail, on a node with two
  * listeners and one sink for each zone.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class RouteTest {
   private final Queue<String> arrived = new ConcurrentLinkedQueue<>();
 

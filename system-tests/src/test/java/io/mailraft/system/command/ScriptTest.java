@@ -2,6 +2,8 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.ops.Main;
 import java.io.BufferedReader;
 import java.io.File;
@@ -19,8 +21,6 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** The script {@code mailraft}. */
-@Order(3) // Needs no node, so it runs while the ahead-of-time cache for nodes is created.
 class ScriptTest {
   private static final Path SCRIPT = Path.of(System.getProperty("mailraft.root"), "mailraft");
 
@@ -64,6 +63,7 @@ class ScriptTest {
   }
 
   @Test
+  @Needs(Prerequisite.SHELL)
   void the_scripts_have_valid_syntax() throws Exception {
     assertThat(run(Map.of(), "bash", "-n", SCRIPT.toString()))
         .isEqualTo(new CommandResult(0, "", ""));
@@ -92,6 +92,7 @@ class ScriptTest {
   }
 
   @Test
+  @Needs(Prerequisite.SHELL)
   void arguments_and_the_exit_status_are_passed_on_if_the_path_has_blanks() throws Exception {
     Path link = Files.createDirectory(directory.resolve("a b")).resolve("mail raft");
     Files.createSymbolicLink(link, SCRIPT);
@@ -117,8 +118,8 @@ class ScriptTest {
   }
 
   @Test
+  @Needs(Prerequisite.ROOT)
   void a_link_of_the_node_user_does_not_make_root_create_a_directory_elsewhere() throws Exception {
-    Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
     Path target = Files.createDirectory(directory.resolve("target"));
     Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwxr-xr-x"));
     Path home = Files.createDirectory(directory.resolve("home"));
@@ -197,8 +198,8 @@ class ScriptTest {
     "ID=rocky ID_LIKE=rhel, dnf install java-25-openjdk-devel",
     "ID=other, unpack Temurin 25"
   })
+  @Needs({Prerequisite.ROOT, Prerequisite.SHELL})
   void without_a_jdk_the_error_says_how_to_get_one(String system, String advice) throws Exception {
-    Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
     Path release = Files.writeString(directory.resolve("os-release"), system);
     String hideJdks =
         """

@@ -1,7 +1,6 @@
 package io.mailraft.system.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
@@ -94,8 +93,7 @@ final class ConsoleBrowser implements AutoCloseable {
             .or(() -> program("chromium"))
             .or(() -> program("google-chrome"));
     Optional<Path> nodeJs = program("node");
-    assumeTrue(chromium.isPresent() && nodeJs.isPresent(), "chromium and node are not installed");
-    ConsoleBrowser console = new ConsoleBrowser(node, chromium.get(), nodeJs.get());
+    ConsoleBrowser console = new ConsoleBrowser(node, chromium.orElseThrow(), nodeJs.orElseThrow());
     console.page.navigate(console.address);
     return console;
   }

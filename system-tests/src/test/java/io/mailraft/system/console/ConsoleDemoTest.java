@@ -7,6 +7,10 @@ import com.microsoft.playwright.Download;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.cluster.ConsoleDemo;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
@@ -17,14 +21,14 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The questions of a postmaster, answered in the console of the demo with at most three clicks
  * each.
  */
-@Tag("long")
+@InTier(Tier.VOLUME)
+@Needs(Prerequisite.CHROMIUM)
 class ConsoleDemoTest {
   private final CleanupStack cleanupStack = new CleanupStack();
 

@@ -5,6 +5,10 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
@@ -14,11 +18,11 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.torture.faults.CleanupStack;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator solves an incident with the web console of a cluster of three nodes. */
-@Tag("long")
+@InTier(Tier.ZONES)
+@Needs(Prerequisite.CHROMIUM)
 class ConsoleIncidentTest {
   private static final String DOMAIN = "provider.example";
   private static final int DELIVERIES = 40;

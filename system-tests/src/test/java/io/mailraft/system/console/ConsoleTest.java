@@ -8,6 +8,8 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.testkit.FakeDnsServer;
@@ -29,13 +31,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Pages of the web console in a browser, with one node. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs(Prerequisite.CHROMIUM)
 class ConsoleTest {
   /** Markup, a mark that reverses the text after it, and an escape code of terminals. */
   private static final String HOSTILE = "<img src=x onerror=alert(1)> \u202egnp.exe \u001b[31m";

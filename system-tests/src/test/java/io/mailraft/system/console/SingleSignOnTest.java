@@ -2,7 +2,6 @@ package io.mailraft.system.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import com.microsoft.playwright.Locator;
@@ -17,6 +16,8 @@ import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.client.AdminClient;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
@@ -25,15 +26,13 @@ import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.CleanupStack;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Single sign-on in a browser, with the provider of the npm package oidc-provider. */
-@Tag("slow")
+@Needs({Prerequisite.CHROMIUM, Prerequisite.OIDC_PROVIDER})
 class SingleSignOnTest {
   private final CleanupStack cleanupStack = new CleanupStack();
 
@@ -43,9 +42,6 @@ class SingleSignOnTest {
   }
 
   private Process startProvider(int port, String callback) throws Exception {
-    assumeTrue(
-        Files.isDirectory(Path.of(System.getenv().getOrDefault("NODE_PATH", ""), "oidc-provider")),
-        "oidc-provider is not in NODE_PATH");
     Path script = Path.of(Objects.requireNonNull(getClass().getResource("provider.mjs")).toURI());
     Process provider =
         new ProcessBuilder("node", script.toString(), String.valueOf(port), callback)

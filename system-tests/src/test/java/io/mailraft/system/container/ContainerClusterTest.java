@@ -9,6 +9,10 @@ import com.google.common.collect.MoreCollectors;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.MemberState;
 import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryLedger;
@@ -27,14 +31,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.Network;
 
 /** Three containers of the image that {@code packaging/build} has created. */
-@Tag("long")
-@Tag("container")
+@InTier(Tier.CONTAINERS)
+@Needs(Prerequisite.DOCKER)
 class ContainerClusterTest {
   private static final int MESSAGES = 2_000;
   private static final int MESSAGES_BEFORE_KILL = 300;

@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.testkit.DkimVerifier;
 import io.mailraft.testkit.FakeDnsServer;
@@ -34,12 +38,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** DKIM keys and secrets, from the command line to the receiver. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DkimTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -159,6 +162,7 @@ class DkimTest {
   }
 
   @Test
+  @Needs(Prerequisite.DKIM_VERIFIERS)
   void mail_is_signed_as_soon_as_the_record_of_a_new_key_is_visible() throws Exception {
     String unsigned = new String(deliver("m1", "a@shop.example", "x\r\n").content(), ISO_8859_1);
     assertThat(unsigned).doesNotContain("DKIM-Signature");

@@ -12,6 +12,8 @@ import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
@@ -26,14 +28,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
  * Rules for accounts, their own statistics, and the rights to the content of mail, with one node.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HarmfulSendersTest {
   private static final String SETTINGS =

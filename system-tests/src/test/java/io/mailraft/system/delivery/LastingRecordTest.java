@@ -10,6 +10,8 @@ import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.StatisticsGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
@@ -28,11 +30,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Statistics and delivery log of three nodes whose leaders are killed. */
-@Tag("slow")
+@Needs({Prerequisite.JQ, Prerequisite.SHELL})
 class LastingRecordTest {
   private static final int MESSAGES = 900;
   private static final List<String> COUNTED =

@@ -1,8 +1,11 @@
 package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
@@ -14,12 +17,12 @@ import io.mailraft.testkit.cluster.ProxyProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes that send through two proxies. A deferred delivery would wait for minutes. */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@Needs({Prerequisite.HAPROXY, Prerequisite.SOCKS_PROXIES})
 class ProxyClusterTest {
   private static final String OF_HAPROXY = "127.0.0.31";
   private static final String OF_SOCKS = "127.0.0.32";
@@ -31,7 +34,6 @@ class ProxyClusterTest {
 
   @Test
   void i14_addresses_of_proxies_outlive_a_node_and_mail_outlives_a_proxy() throws Exception {
-    assumeTrue(ProxyProcess.isInstalled(), "haproxy, dante-server or microsocks is not installed");
     try (RecordingSink sink = RecordingSink.start(SinkScript.OBEDIENT);
         ProxyProcess haproxy =
             ProxyProcess.haproxy(directory, OF_HAPROXY, sink.port(), "127.0.0.0/24");

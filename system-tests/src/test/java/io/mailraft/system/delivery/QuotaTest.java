@@ -9,6 +9,8 @@ import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.UsesThreeNodes;
@@ -37,7 +39,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Quotas apply to the whole cluster, and clients can use them completely. */
@@ -258,7 +259,7 @@ public class QuotaTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.ZONES)
   void a_quota_is_not_exceeded_if_the_control_leader_is_killed() throws Exception {
     LocalDate day = today();
     try (ClusterRun run =

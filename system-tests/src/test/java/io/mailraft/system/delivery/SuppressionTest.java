@@ -2,6 +2,8 @@ package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.testkit.SinkScript;
@@ -27,13 +29,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands for the suppression list, and the rights of accounts. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SuppressionTest {
   /** Name and API key in the output of {@code account add --generate}. */

@@ -1,8 +1,12 @@
 package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.ZoneRun;
@@ -11,15 +15,14 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.SyscallFault;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Throttles of the whole cluster, measured at the sink. */
-@Tag("long")
+@InTier(Tier.ZONES)
+@RunsAlone
 class ThrottledClusterTest {
   private static final int DOMAINS = 60;
   private static final int RATE = 4;
@@ -86,10 +89,8 @@ class ThrottledClusterTest {
   }
 
   @Test
-  @Tag("long")
+  @Needs(Prerequisite.STRACE)
   void i7_i14_a_throttle_with_a_burst_of_one_lets_mail_pass_with_slow_disks() throws Exception {
-    Optional<String> reason = SyscallFault.unavailable();
-    assumeTrue(reason.isEmpty(), () -> reason.orElse(""));
     String document =
         """
         zones: { default: { connections: 20, host: 127.0.0.1, port: ${port} } }
@@ -129,7 +130,6 @@ class ThrottledClusterTest {
   }
 
   @Test
-  @Tag("long")
   void a_throttled_domain_with_100000_deliveries_does_not_delay_other_domains() throws Exception {
     sendWithThrottledDomain(100_000);
   }
@@ -179,7 +179,6 @@ class ThrottledClusterTest {
   }
 
   @Test
-  @Tag("long")
   void rates_of_zones_and_connection_limits_of_domains_apply_to_the_whole_cluster()
       throws Exception {
     String document =
@@ -199,7 +198,6 @@ class ThrottledClusterTest {
   }
 
   @Test
-  @Tag("long")
   void the_connection_limit_of_a_zone_holds_while_nodes_are_killed_and_restarted()
       throws Exception {
     String document =

@@ -3,12 +3,14 @@ package io.mailraft.system.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.StandardWebhooks;
-import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.ReadEventsRequest;
 import io.mailraft.api.admin.WebhooksGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.UsesThreeNodes;
@@ -41,11 +43,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Webhooks of a cluster, and their commands. */
 @UsesThreeNodes
@@ -124,14 +123,6 @@ class WebhookTest {
     return ids;
   }
 
-  private static long controlTerm(ClusterRun run, NodeProcess node) throws UnreachableException {
-    return run.cluster.status(node).getGroupsList().stream()
-        .filter(group -> group.getName().equals("control"))
-        .mapToLong(GroupStatus::getTerm)
-        .findFirst()
-        .orElseThrow();
-  }
-
   /** Position of an event, which its id contains. */
   private record Position(String shard, long index, int ordinal) {}
 
@@ -169,7 +160,6 @@ class WebhookTest {
           });
       NodeProcess other =
           run.cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
-      long term = controlTerm(run, other);
       long begin = System.currentTimeMillis();
       submit(other, messages);
       Await.until(ClusterRun.TIMEOUT, "the leader is dead", () -> !leader.isRunning());
@@ -209,15 +199,12 @@ class WebhookTest {
                               .thenComparingInt(Position::ordinal));
                 }
               });
-      // A busy machine can cause further leader changes.
-      assertThat(repeated)
-          .as("repeated batches")
-          .hasSizeLessThanOrEqualTo((int) (controlTerm(run, other) - term));
+      // The leader was killed before it got the response to its last request.
+      assertThat(repeated).as("repeated batches").hasSize(1);
     }
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT) // Has a cluster of its own.
   void the_commands_show_and_control_webhooks_and_zonemta_gets_its_form() throws Exception {
     SinkScript script =
         point ->
@@ -292,6 +279,7 @@ class WebhookTest {
   }
 
   @Test
+  @RunsAlone
   void a_killed_leader_loses_no_event_and_repeats_at_most_one_batch() throws Exception {
     try (ClusterRun run = ClusterRun.reuse("webhook", 3)) {
       killLeader(run, 4);
@@ -299,7 +287,8 @@ class WebhookTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
+  @RunsAlone
   void a_killed_leader_loses_none_of_ten_thousand_events() throws Exception {
     try (ClusterRun run =
         ClusterRun.start("webhook", 3, SinkScript.OBEDIENT, options -> options.withShards(2))) {

@@ -3,6 +3,9 @@ package io.mailraft.system.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
@@ -26,11 +29,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rates and connection limits of three nodes together. */
-@Tag("long")
+@InTier(Tier.ZONES)
+@RunsAlone
 class ZoneLimitsTest {
   private static final List<String> SINKS =
       List.of("cluster", "zones", "source", "fair", "dead", "busy", "mx");

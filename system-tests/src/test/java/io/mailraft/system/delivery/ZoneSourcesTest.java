@@ -2,6 +2,8 @@ package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
@@ -28,11 +30,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Selection of the source address, with three nodes that own different addresses. */
-@Tag("long")
+@InTier(Tier.ZONES)
 class ZoneSourcesTest {
   /** Address of all nodes, like ::1. */
   private static final String SHARED = "127.0.0.20";

@@ -1,7 +1,6 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
@@ -14,6 +13,11 @@ import io.mailraft.api.admin.ZoneServer;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
@@ -36,14 +40,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * One of three nodes cannot reach the receivers or its name server. The settings are the defaults,
  * so a deferred delivery would not arrive before the test ends.
  */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@Needs(Prerequisite.NETWORK_NAMESPACES)
+@RunsAlone
 class BlockedNodeTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final int MESSAGES = 12;
@@ -64,9 +69,6 @@ class BlockedNodeTest {
 
   @BeforeEach
   void start() throws Exception {
-    assumeTrue(
-        NodeNetwork.unavailable().isEmpty(),
-        () -> "NodeNetwork " + NodeNetwork.unavailable().orElseThrow());
     network = NodeNetwork.create(NODES);
     cleanupStack.push(network::close);
     sink = RecordingSink.on(network.address(), SinkScript.OBEDIENT);

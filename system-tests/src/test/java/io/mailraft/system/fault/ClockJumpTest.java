@@ -1,9 +1,13 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -24,12 +28,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The wall clock of a node jumps by a day under load. A fifth of the deliveries is deferred. */
-@Tag("long")
+@InTier(Tier.ZONES)
+@Needs(Prerequisite.FAKETIME)
+@RunsAlone
 class ClockJumpTest {
   private static final int MESSAGES = 100;
   private static final int SUBMISSIONS = 5;
@@ -42,9 +47,6 @@ class ClockJumpTest {
   private final List<String> ids = new ArrayList<>();
 
   private Map<String, NodeEnvironment> environments() throws IOException {
-    assumeTrue(
-        FakeClock.unavailable().isEmpty(),
-        () -> "FakeClock " + FakeClock.unavailable().orElseThrow());
     Map<String, NodeEnvironment> environments = new HashMap<>();
     for (String node : List.of("n1", "n2", "n3")) {
       FakeClock clock = FakeClock.create(directory.resolve(node + ".clock"));

@@ -1,7 +1,6 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.MethodDescriptor;
 import io.mailraft.api.admin.DrainNodeRequest;
@@ -14,6 +13,11 @@ import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.UndrainNodeRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
@@ -21,7 +25,6 @@ import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.NodeNetwork;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
@@ -32,11 +35,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three nodes with two shards and default timeouts, of which two cannot reach each other. */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@Needs(Prerequisite.NETWORK_NAMESPACES)
+@RunsAlone
 class CutLinkTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final int MESSAGES = 4;
@@ -50,9 +54,6 @@ class CutLinkTest {
 
   @BeforeEach
   void start() throws Exception {
-    assumeTrue(
-        NodeNetwork.unavailable().isEmpty(),
-        () -> "NodeNetwork " + NodeNetwork.unavailable().orElseThrow());
     network = NodeNetwork.create(NODES);
     Map<String, NodeEnvironment> environments = new HashMap<>();
     for (String node : NODES) {
@@ -139,7 +140,6 @@ class CutLinkTest {
     fault.inject();
     assertMailFlows(name, System.nanoTime());
     awaitOnAllNodes(middle + " leads all groups", status -> leaders(status).equals(Set.of(middle)));
-    long pauses = pauses(middle);
     Await.until(
         ClusterRun.TIMEOUT,
         "both ends report the link",
@@ -164,20 +164,7 @@ class CutLinkTest {
         status ->
             sickNodes(status).isEmpty()
                 && status.getNodesList().stream().allMatch(NodeStatus::getLive));
-    List<Long> termsAfter = terms(middle);
-    // On a busy machine, a pause of the leader can outlast the election timeout.
-    if (!termsAfter.equals(terms) && pauses(middle) > pauses) {
-      System.err.println(name + ": election ignored, because the leader's JVM was paused");
-    } else {
-      assertThat(termsAfter).as("terms after the transfer").isEqualTo(terms);
-    }
-  }
-
-  /** Returns how often Ratis has reported that the whole process was paused. */
-  private long pauses(String node) throws IOException {
-    return Files.readAllLines(run.cluster.node(node).errorLog()).stream()
-        .filter(line -> line.contains("Detected pause in JVM"))
-        .count();
+    assertThat(terms(middle)).as("terms after the transfer").isEqualTo(terms);
   }
 
   /** Checks that each node accepts mail, and that all mail arrives. */

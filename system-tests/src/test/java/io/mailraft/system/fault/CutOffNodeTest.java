@@ -8,6 +8,9 @@ import io.mailraft.api.admin.DrainNodeRequest;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.client.AdminClient;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
@@ -28,12 +31,12 @@ import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The leader of two nodes loses its majority, because the other node is frozen. */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@RunsAlone
 class CutOffNodeTest {
   private static final Pattern KEY = Pattern.compile("HTTP Bearer +(\\S+)");
   private static final String UNKNOWN_ID = "00".repeat(9);

@@ -1,8 +1,11 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
@@ -12,27 +15,18 @@ import io.mailraft.torture.faults.SyscallFault;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Disk errors and slow disks under load, on one node of three at a time. */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
+@Needs(Prerequisite.STRACE)
 class DiskFaultTest {
   private static final int MESSAGES_PER_ROUND = 400;
 
   /** Frequent snapshots, so that errors also affect the fsync calls of snapshots and flushes. */
   private static final String SETTINGS =
       ClusterRun.QUICK_RETRY + "queue: { snapshotLogBytes: 1MiB }\n";
-
-  @BeforeEach
-  void needsStrace() throws Exception {
-    Optional<String> reason = SyscallFault.unavailable();
-    assumeTrue(reason.isEmpty(), () -> reason.orElse(""));
-  }
 
   private record Round(String syscall, int nth, boolean leader) {}
 

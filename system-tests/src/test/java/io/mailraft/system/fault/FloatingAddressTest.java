@@ -1,7 +1,6 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.DocumentsGrpc;
@@ -12,6 +11,11 @@ import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.delivery.route.MachineAddresses;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
@@ -39,11 +43,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The only address of a pool moves between machines. Retries and timeouts take minutes. */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@Needs(Prerequisite.NETWORK_NAMESPACES)
+@RunsAlone
 class FloatingAddressTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final Path PAGE = Path.of("..", "docs", "operate", "floating-addresses.md");
@@ -58,9 +63,6 @@ class FloatingAddressTest {
 
   @BeforeEach
   void createNetwork() throws IOException {
-    assumeTrue(
-        NodeNetwork.unavailable().isEmpty(),
-        () -> "NodeNetwork " + NodeNetwork.unavailable().orElseThrow());
     network = NodeNetwork.create(NODES);
     cleanupStack.push(network::close);
     floating = network.address() + "00";
@@ -113,8 +115,8 @@ class FloatingAddressTest {
   }
 
   @Test
+  @Needs(Prerequisite.KEEPALIVED)
   void i14_mail_continues_from_the_same_address_on_another_machine() throws Exception {
-    assumeTrue(Files.isExecutable(KEEPALIVED), "needs the program keepalived");
     startCluster();
     addressMovesDuringConnections();
     mistakesAreReported();

@@ -2,16 +2,16 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader is frozen for longer than its lease and then continues. */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
 class FrozenLeaderTest {
   private static final int MESSAGES = 300;
 

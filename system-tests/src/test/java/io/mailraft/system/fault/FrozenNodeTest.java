@@ -2,19 +2,19 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.PauseAtFinalDot;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A node is frozen between the final dot of a delivery and the 250 of the remote host, for longer
  * than its lease. Its claims move to other nodes while the 250 is in its socket buffer.
  */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
 class FrozenNodeTest {
   private static final int MESSAGES = 300;
 

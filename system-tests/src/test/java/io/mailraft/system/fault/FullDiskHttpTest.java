@@ -3,6 +3,8 @@ package io.mailraft.system.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.system.cluster.HttpCalls.Answer;
@@ -12,11 +14,10 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A disk with less free space than {@code queue.minFreeBytes}. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class FullDiskHttpTest {
   private static final long TIB = 1L << 40;
 

@@ -2,6 +2,10 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SessionStage;
@@ -13,16 +17,16 @@ import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.torture.check.ExitCodes;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that fill up under load: below {@code queue.minFreeBytes}, and completely. */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
+@Needs(Prerequisite.LOOP_DEVICES)
 class FullDiskTest {
   private static final int MESSAGES = 3000;
   private static final long FREE_BYTES = 40L << 20;
@@ -123,7 +127,7 @@ class FullDiskTest {
             "the node is ready or has exited",
             () -> !target.isAlive() || run.cluster.httpStatus(target, "/readyz") == 200);
         if (!target.isAlive()) {
-          System.err.println(target.id() + " had exited");
+          assertThat(target.exitCode()).isEqualTo(ExitCodes.DISK_ERROR);
         }
         run.cluster.startAll(ClusterRun.TIMEOUT);
         // Most of the load is still to be sent, which takes minutes on a busy machine.

@@ -2,6 +2,9 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.UsesThreeNodes;
@@ -15,7 +18,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -25,11 +27,11 @@ import org.junit.jupiter.api.TestInstance;
  */
 @UsesThreeNodes
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@RunsAlone
 class GracefulStopTest {
   private static final int MESSAGES = 400;
 
-  /** A stop takes less than 10 s. The rest is a margin for busy machines. */
-  private static final Duration STOP_TIME_MAX = Duration.ofSeconds(14);
+  private static final Duration STOP_TIME_MAX = Duration.ofSeconds(10);
 
   private final ClusterRun run = ClusterRun.reuse("graceful-stop", 3);
 
@@ -83,7 +85,7 @@ class GracefulStopTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   void i2_a_node_stops_in_time_while_the_other_nodes_are_frozen() throws Exception {
     try (LoadClient load = run.load(MESSAGES, 33)) {
       run.awaitProgress(50);

@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.PauseAtFinalDot;
 import io.mailraft.system.cluster.UsesThreeNodes;
@@ -18,7 +20,6 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -80,7 +81,7 @@ class KilledNodesTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
   void i2_no_message_is_lost_if_nodes_are_killed() throws Exception {
     long seed = Long.getLong("mailraft.seed", new Random().nextInt(1_000_000));
     int rounds = Integer.getInteger("mailraft.rounds", Target.values().length);

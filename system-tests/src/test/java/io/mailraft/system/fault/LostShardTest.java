@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
@@ -17,11 +19,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two of five nodes are lost, and with them the majority of one of two shards. */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 class LostShardTest {
 
   private static final String SETTINGS = "delivery: { helo: \"${node}.example\", retry: [1h] }\n";

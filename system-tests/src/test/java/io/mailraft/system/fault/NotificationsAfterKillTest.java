@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -24,11 +26,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader is killed while it writes notifications about failed deliveries. */
-@Tag("long")
+@InTier(Tier.VOLUME)
 class NotificationsAfterKillTest {
   private static final int MESSAGES = 600;
   private static final int SESSIONS = 6;

@@ -1,9 +1,12 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
@@ -20,12 +23,11 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Network partitions between nodes. Clients and the sink can still reach all nodes. */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
+@Needs(Prerequisite.NETWORK_NAMESPACES)
 class PartitionTest {
   private static final int MESSAGES = 400;
   private static final String SETTINGS = ClusterRun.QUICK_RETRY + "queue: { submitTimeout: 2s }\n";
@@ -34,9 +36,6 @@ class PartitionTest {
 
   @BeforeEach
   void create() throws Exception {
-    assumeTrue(
-        NodeNetwork.unavailable().isEmpty(),
-        () -> "NodeNetwork " + NodeNetwork.unavailable().orElseThrow());
     network = NodeNetwork.create(List.of("n1", "n2", "n3"));
   }
 

@@ -2,6 +2,10 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SinkScript;
@@ -13,7 +17,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Power failures of one node, a majority or all nodes of a cluster of three, under load. Data that
  * was not synced to disk is lost.
  */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
+@Needs(Prerequisite.LOOP_DEVICES)
 class PowerCutTest {
   private static final int MESSAGES_PER_ROUND = 300;
 

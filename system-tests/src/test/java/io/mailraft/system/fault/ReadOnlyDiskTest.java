@@ -2,14 +2,17 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.torture.check.ExitCodes;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
  * The disk of a node becomes read-only under load. Linux remounts a file system read-only after
  * errors.
  */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
+@Needs(Prerequisite.LOOP_DEVICES)
 class ReadOnlyDiskTest {
   private static final int MESSAGES = 300;
 
@@ -52,7 +55,7 @@ class ReadOnlyDiskTest {
         run.deliveryLedger.awaitAccepted(50, ClusterRun.TIMEOUT);
         run.deliveryLedger.pathFault(target.id());
         disks.of(target).readOnly();
-        Await.until(ClusterRun.TIMEOUT, target.id() + " has exited", () -> !target.isAlive());
+        assertThat(target.awaitExit(ClusterRun.TIMEOUT)).isEqualTo(ExitCodes.DISK_ERROR);
         run.deliveryLedger.pathFault(target.id());
         run.deliveryLedger.awaitAccepted(200, ClusterRun.TIMEOUT);
         disks.of(target).revive();

@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -16,12 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two of three nodes are lost under load, and {@code mailraft node recover} continues. */
-@Tag("long")
-@Tag("fault")
+@InTier(Tier.FAULT)
 class RecoverTest {
   private static final int MESSAGES = 100;
   private static final int EXIT_REFUSED = 74;

@@ -2,13 +2,17 @@ package io.mailraft.system.fault;
 
 import static io.mailraft.system.cluster.ClusterRun.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Maps;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.NodeDisks;
@@ -19,6 +23,7 @@ import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.faults.SyscallFault;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,12 +37,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that hang, are slow or are nearly full, with the default timeouts (I14). */
-@Tag("long")
+@InTier(Tier.SICK_NODES)
+@RunsAlone
 class SickDiskTest {
   private static final String SYNC_CALLS = "fsync,fdatasync";
 
@@ -79,6 +84,8 @@ class SickDiskTest {
   }
 
   @Test
+  @InTier(Tier.FAULT)
+  @Needs(Prerequisite.LOOP_DEVICES)
   void i14_mail_flows_while_the_disk_of_the_leader_or_of_a_follower_hangs() throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 3);
         ClusterRun run = start("hung-disk", withLogOnDisk(disks.environments()))) {
@@ -118,8 +125,8 @@ class SickDiskTest {
   }
 
   @Test
+  @Needs(Prerequisite.STRACE)
   void i14_work_leaves_a_slow_disk_unless_all_disks_are_slow() throws Exception {
-    assumeTrue(SyscallFault.unavailable().isEmpty(), "needs strace");
     try (ClusterRun run = ClusterRun.start("slow-disks", 3)) {
       List<NodeProcess> nodes = run.cluster.nodes();
       NodeProcess leader = run.leader();
@@ -152,6 +159,7 @@ class SickDiskTest {
   }
 
   @Test
+  @Needs(Prerequisite.LOOP_DEVICES)
   void i14_the_other_nodes_name_a_read_only_disk_until_its_node_runs_again() throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 3);
         ClusterRun run = start("read-only-disk", disks.environments())) {
@@ -163,7 +171,7 @@ class SickDiskTest {
       print("read-only leader", "the others accept");
       run.deliveryLedger.awaitAllArrived(TIMEOUT);
       print("read-only leader", "all mail has arrived");
-      Await.until(TIMEOUT, "the node has stopped", () -> !sick.isAlive());
+      assertThat(sick.awaitExit(TIMEOUT)).isEqualTo(ExitCodes.DISK_ERROR);
       run.awaitLeaseExpiry(other, sick);
 
       assertThat(CommandResult.expect(1, other, "status"))
@@ -180,6 +188,7 @@ class SickDiskTest {
   }
 
   @Test
+  @Needs(Prerequisite.LOOP_DEVICES)
   void i14_only_a_majority_of_nearly_full_disks_stops_the_other_nodes() throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 3);
         ClusterRun run = start("nearly-full-disk", disks.environments())) {
@@ -218,6 +227,7 @@ class SickDiskTest {
   }
 
   @Test
+  @Needs(Prerequisite.LOOP_DEVICES)
   void i14_a_node_accepts_mail_again_when_the_queue_that_filled_its_disk_has_drained()
       throws Exception {
     try (NodeDisks disks = NodeDisks.create(directory, 1);

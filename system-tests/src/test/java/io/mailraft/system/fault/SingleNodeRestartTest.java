@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -13,14 +15,13 @@ import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.TestMessage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The only node of a cluster is killed while the remote host rejects all recipients. The host does
  * not reject the connection, because nodes would then pause the site for a minute.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class SingleNodeRestartTest {
   private static final int MESSAGES = 60;
 

@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -21,7 +23,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
  * that is larger than its heap. With {@code -Dmailraft.stateBytes=5000000000}, the queue holds 5 GB
  * of mail, which is compressed on disk.
  */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 class SnapshotInstallTest {
   private static final long STATE_BYTES = Long.getLong("mailraft.stateBytes", 190_000_000);
   private static final int BODY_BYTES_MAX = 200_000;

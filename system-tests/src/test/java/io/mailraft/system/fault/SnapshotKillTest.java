@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
@@ -14,14 +16,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * SIGKILL at random times while snapshots are taken, sent and installed. The killed node is the one
  * that receives a snapshot, or the leader that sends it.
  */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 class SnapshotKillTest {
   private static final int ROUNDS = Integer.getInteger("mailraft.rounds", 2);
 

@@ -3,6 +3,8 @@ package io.mailraft.system.fault;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.testkit.FreePorts;
@@ -26,11 +28,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Unsubscriptions on three nodes, after the timeline has expired and without a majority. */
-@Tag("long")
+@InTier(Tier.MEMBERS)
 class UnsubscribeFaultTest {
   private static final Pattern KEY = Pattern.compile("HTTP Bearer +(\\S+)");
   private static final Pattern ID = Pattern.compile("\"id\":\"(\\w+)\"");

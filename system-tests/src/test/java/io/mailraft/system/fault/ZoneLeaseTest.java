@@ -2,6 +2,8 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.ZoneRun;
 import io.mailraft.testkit.cluster.Await;
@@ -11,11 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Selection of the nodes and source addresses that deliver the mail of a zone. */
-@Tag("long")
+@InTier(Tier.ZONES)
 class ZoneLeaseTest {
   private static final String BULK = "X-Sending-Zone: bulk";
 

@@ -1,12 +1,16 @@
 package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
@@ -21,11 +25,12 @@ import io.mailraft.torture.faults.NodeNetwork;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node that serves a zone cannot reach the other nodes, but can still reach the remote hosts. */
-@Tag("long")
+@InTier(Tier.ZONES)
+@Needs(Prerequisite.NETWORK_NAMESPACES)
+@RunsAlone
 class ZonePartitionTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
@@ -40,9 +45,6 @@ class ZonePartitionTest {
 
   @Test
   void i5_an_isolated_node_stops_sending_and_another_node_takes_over() throws Exception {
-    assumeTrue(
-        NodeNetwork.unavailable().isEmpty(),
-        () -> "NodeNetwork " + NodeNetwork.unavailable().orElseThrow());
     CleanupStack cleanupStack = new CleanupStack();
     try {
       NodeNetwork network = NodeNetwork.create(NODES);

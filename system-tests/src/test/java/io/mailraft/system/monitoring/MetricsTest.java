@@ -3,10 +3,13 @@ package io.mailraft.system.monitoring;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -33,12 +36,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Metrics and message log of a running node. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MetricsTest {
   private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");
@@ -295,10 +297,8 @@ class MetricsTest {
   }
 
   @Test
+  @Needs(Prerequisite.PROMTOOL)
   void promtool_reports_no_errors() throws Exception {
-    boolean isInstalled =
-        new ProcessBuilder("/bin/sh", "-c", "command -v promtool").start().waitFor() == 0;
-    assumeTrue(isInstalled, "promtool is not installed (Debian's package prometheus)");
     Path file = Files.writeString(run.cluster.directory().resolve("page"), page());
     Path output = run.cluster.directory().resolve("promtool");
     Process process =

@@ -1,30 +1,24 @@
 package io.mailraft.system.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks of the alert rules and the dashboard with Prometheus' own tool. */
+@Needs(Prerequisite.PROMTOOL)
 class MonitoringFilesTest {
   private static final Path DIRECTORY = Path.of("..", "ops", "monitoring");
-
-  @BeforeAll
-  static void findPromtool() throws Exception {
-    assumeTrue(
-        new ProcessBuilder("/bin/sh", "-c", "command -v promtool").start().waitFor() == 0,
-        "promtool is not installed (Debian's package prometheus)");
-  }
 
   private static void promtool(Path output, String... arguments) throws Exception {
     List<String> command = new ArrayList<>(List.of("promtool"));

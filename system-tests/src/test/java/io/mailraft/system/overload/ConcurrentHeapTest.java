@@ -3,6 +3,8 @@ package io.mailraft.system.overload;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.system.cluster.HttpCalls.Answer;
@@ -22,11 +24,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs many transactions or requests at once that each fit into the heap, but not together. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ConcurrentHeapTest {
   private static final String FROM = "From: sender@example.com\r\n";
   private static final int RECIPIENTS = 200;

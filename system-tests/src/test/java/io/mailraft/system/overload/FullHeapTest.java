@@ -3,6 +3,8 @@ package io.mailraft.system.overload;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.PluginJar;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
@@ -22,11 +24,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests of nodes whose heap runs short. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class FullHeapTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

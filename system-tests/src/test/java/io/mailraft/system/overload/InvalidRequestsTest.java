@@ -2,6 +2,8 @@ package io.mailraft.system.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.system.cluster.HttpCalls.Answer;
@@ -23,12 +25,11 @@ import java.util.regex.Pattern;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Sends 1,000 invalid requests to one node, and valid ones that try to add header fields. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InvalidRequestsTest {
   private static final int BODIES = 1_000;

@@ -2,6 +2,8 @@ package io.mailraft.system.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.system.cluster.HttpCalls.Answer;
@@ -19,11 +21,10 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Submits messages over HTTP that are large compared to the heap of the node. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class LargeHttpTest {
   private static final int RAW_BYTES = 64 << 20;
   private static final int ATTACHED_BYTES = 20_000_000;

@@ -2,6 +2,8 @@ package io.mailraft.system.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
@@ -18,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.TestInstance;
  * Submits a message over SMTP that is large compared to the heap of the node, and interrupts
  * uploads.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LargeMessageTest {
   private static final int LARGE_BYTES = 64 << 20;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.cluster.VerifyStateCommand;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
@@ -31,11 +33,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nodes with a plugin that crashes or stalls them for some addresses. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class PoisonMessageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -208,6 +209,7 @@ class PoisonMessageTest {
         () -> {
           for (NodeProcess node : cluster.nodes()) {
             if (!node.isAlive()) {
+              System.err.println(node.id() + " has exited with status " + node.exitCode());
               try {
                 node.start();
               } catch (IOException e) {
@@ -290,7 +292,7 @@ class PoisonMessageTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   void i13_three_nodes_hold_a_message_that_ends_their_processes() throws Exception {
     NodeProcess node = start(3, "30s");
     suspend(node);
@@ -425,7 +427,7 @@ class PoisonMessageTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
   void i13_a_node_that_stays_blocked_exits_and_its_next_process_reports_the_incident()
       throws Exception {
     NodeProcess node = start(1, "30s");

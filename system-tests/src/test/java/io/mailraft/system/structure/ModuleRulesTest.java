@@ -14,15 +14,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Imports between modules, and cycles between packages and classes. */
-@Tag("slow")
-@Order(1) // Needs no node, so it runs while the ahead-of-time cache for nodes is created.
-@Execution(ExecutionMode.SAME_THREAD)
+@Order(1) // Cheap checks run first.
 final class ModuleRulesTest {
   private static final String ROOT = "io.mailraft";
   private static final String SAMPLES = "io.mailraft.system.structure.samples";
@@ -30,6 +25,7 @@ final class ModuleRulesTest {
   private static final JavaClasses PROGRAM =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
+          .withImportOption(location -> !location.contains("/io/mailraft/harness/"))
           .importPackages(ROOT);
 
   @Test

@@ -1,4 +1,4 @@
-/** Tests of the source code: module dependencies, class cycles and conventions. */
+/** Tests of the compiled program: module dependencies, cycles and forbidden calls. */
 @NullMarked
 package io.mailraft.system.structure;
 

@@ -1,8 +1,11 @@
 package io.mailraft.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.testkit.SessionPoint;
@@ -28,7 +31,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Nothing is lost, and at each step all replicas are equal (I8). The new field, record kind, table
  * and key are used only after the last node is upgraded. Takes minutes.
  */
-@Tag("long")
+@InTier(Tier.MEMBERS)
+@Needs({Prerequisite.FAKETIME, Prerequisite.PROTOC})
 class MixedVersionsTest {
   private static final int MESSAGES = 200;
   private static final Pattern SOME_ROWS = Pattern.compile(NextRelease.COUNTED + "[1-9]");
@@ -85,9 +88,6 @@ class MixedVersionsTest {
   }
 
   private void upgrade(String name, boolean leaderLast) throws Exception {
-    assumeTrue(
-        FakeClock.unavailable().isEmpty(),
-        () -> "FakeClock " + FakeClock.unavailable().orElseThrow());
     NodeLauncher current = NodeLauncher.script();
     NodeLauncher chosen =
         (config, options) ->

@@ -3,9 +3,10 @@ package io.mailraft.system.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +30,7 @@ class NextReleaseTest {
   }
 
   @Test
-  @Tag("slow")
+  @Needs(Prerequisite.PROTOC)
   void the_patched_sources_compile(@TempDir Path directory) throws Exception {
     assertThat(NextRelease.build(directory)).isDirectoryRecursivelyContaining("glob:**.class");
   }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.testkit.SessionPoint;
@@ -35,7 +37,6 @@ import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,7 +53,7 @@ import picocli.CommandLine.Help.Ansi;
  * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
  * which counts as the last release.
  */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 class ReleasedDataTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
 

@@ -47,6 +47,7 @@ final class AotCache {
    */
   static List<String> options(List<Path> classes, NodeLauncher launcher) {
     return Optional.ofNullable(System.getProperty("mailraft.aot"))
+        .filter(name -> !name.isEmpty())
         .map(Path::of)
         .filter(_ -> classes.stream().allMatch(Files::isRegularFile))
         .filter(

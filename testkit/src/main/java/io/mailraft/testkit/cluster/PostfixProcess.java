@@ -130,11 +130,6 @@ public final class PostfixProcess implements AutoCloseable {
     }
   }
 
-  /** Returns whether Postfix can run here. */
-  public static boolean isAvailable() {
-    return Files.isExecutable(MASTER) && System.getProperty("user.name", "").equals("root");
-  }
-
   /** Returns a loopback address on which no other test has a name server. */
   public static String nameServerAddress() throws IOException {
     int unique = FreePorts.free(1).getFirst();

@@ -2,14 +2,15 @@ package io.mailraft.torture.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.time.Duration;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@Needs(Prerequisite.SHELL)
 class ExitCodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

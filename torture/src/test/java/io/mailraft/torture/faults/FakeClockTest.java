@@ -1,27 +1,21 @@
 package io.mailraft.torture.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Needs(Prerequisite.FAKETIME)
 class FakeClockTest {
   private static final long WAIT_MILLIS = 50;
 
   @TempDir Path directory;
-
-  @BeforeEach
-  void requireFakeClock() {
-    assumeTrue(
-        FakeClock.unavailable().isEmpty(),
-        () -> "FakeClock is unavailable: " + FakeClock.unavailable().orElseThrow());
-  }
 
   /**
    * Prints one line for each line that it reads: the wall clock in ms, the monotonic clock in ms,

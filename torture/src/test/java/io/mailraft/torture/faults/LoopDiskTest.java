@@ -5,8 +5,9 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -15,21 +16,14 @@ import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Needs(Prerequisite.LOOP_DEVICES)
 class LoopDiskTest {
   private static final long BYTES = 64L << 20;
 
   @TempDir Path directory;
-
-  @BeforeEach
-  void requireLoopDisk() {
-    assumeTrue(
-        LoopDisk.unavailable().isEmpty(),
-        () -> "LoopDisk is unavailable: " + LoopDisk.unavailable().orElseThrow());
-  }
 
   private LoopDisk disk() throws IOException {
     return LoopDisk.create(directory.resolve("disk"), BYTES);

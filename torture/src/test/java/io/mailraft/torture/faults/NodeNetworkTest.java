@@ -2,8 +2,10 @@ package io.mailraft.torture.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.RunsAlone;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -24,13 +26,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** The nodes are small Java programs that return what they receive. */
-@Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Needs(Prerequisite.NETWORK_NAMESPACES)
 class NodeNetworkTest {
   private static final Pattern SOME_LOST =
       Pattern.compile("numgen random mod 1000 < 100 counter packets [1-9]");
@@ -46,9 +47,6 @@ class NodeNetworkTest {
 
   @BeforeAll
   void create() throws Exception {
-    assumeTrue(
-        NodeNetwork.unavailable().isEmpty(),
-        () -> "NodeNetwork is unavailable: " + NodeNetwork.unavailable().orElseThrow());
     network = NodeNetwork.create(List.of("n1", "n2", "n3"));
     for (String node : network.nodes()) {
       listen(node, network.address(node));
@@ -298,6 +296,7 @@ class NodeNetworkTest {
   }
 
   @Test
+  @RunsAlone
   void a_delay_adds_twice_its_time_to_each_round_trip_until_it_ends() throws Exception {
     long before = roundTripMillis("n1");
     network.delay("n1", 100);

@@ -2,26 +2,20 @@ package io.mailraft.torture.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Faults of a process that syncs a file for each line that it reads. */
+@Needs({Prerequisite.STRACE, Prerequisite.PYTHON})
 class SyscallFaultTest {
   @TempDir private Path directory;
-
-  @BeforeEach
-  void needsStrace() throws Exception {
-    Optional<String> reason = SyscallFault.unavailable();
-    assumeTrue(reason.isEmpty(), () -> reason.orElse(""));
-  }
 
   /** Uses Python, because the traced process itself must make the calls. */
   private Process syncer() throws IOException {

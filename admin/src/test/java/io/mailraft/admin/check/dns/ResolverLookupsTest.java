@@ -7,17 +7,18 @@ import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Limits of the lookups of a check. The checked domain decides how many there are. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ResolverLookupsTest {
   private FakeDnsServer server;
   private DnsResolver resolver;

@@ -6,18 +6,19 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.cluster.Await;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Number of sockets for lookups that get no answer. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 @Isolated("counts the descriptors of the process, and keeps dnsjava's only thread busy")
 class DnsSocketsTest {
   /** Long enough that the lookups of the first domain still wait at the last one. */

@@ -1,7 +1,6 @@
 package io.mailraft.delivery.engine.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
@@ -9,6 +8,8 @@ import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.dns.SignedDns;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.TestAuthority;
 import java.nio.file.Path;
@@ -21,19 +22,17 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** DANE with real name servers: signed, unsigned and broken zones. */
-@Tag("slow")
+@Needs(Prerequisite.DNSSEC_SERVERS)
 final class DnssecTest {
   private static final String HOST = "@ MX 10 mx\nmx A 127.0.0.1\n";
 
   @Test
   void signed_zones_are_verified_and_broken_ones_get_no_mail(@TempDir Path directory)
       throws Exception {
-    assumeTrue(SignedDns.isAvailable(), "needs the packages nsd, unbound and ldnsutils");
     TestAuthority.Server server = TestAuthority.create("authority").issue("mx.good.test");
     String digest =
         HexFormat.of()
@@ -82,7 +81,6 @@ final class DnssecTest {
   @Test
   void i13_zones_that_are_expensive_to_validate_get_no_mail(@TempDir Path directory)
       throws Exception {
-    assumeTrue(SignedDns.isAvailable(), "needs the packages nsd, unbound and ldnsutils");
     // The search for the keys asks for each label, and checks the signatures of each answer.
     String deep = "a.".repeat(90) + "test";
     try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(message -> {}));

@@ -8,6 +8,9 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.reach.Contact;
 import io.mailraft.delivery.reach.OtherNodes;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -22,7 +25,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Deliveries to which this node gets no answer, while other nodes serve the zone. */
@@ -172,7 +174,8 @@ class HandoverTest {
   }
 
   @Test
-  @Tag("long")
+  @InTier(Tier.SICK_NODES)
+  @RunsAlone
   void i14_mail_with_a_near_deadline_does_not_wait_for_a_silent_host() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));
         Rig rig = Rig.to(silent.getLocalPort()).timeout(Duration.ofMinutes(5)).start()) {
@@ -189,7 +192,7 @@ class HandoverTest {
   }
 
   @Test
-  @Tag("slow")
+  @InTier(Tier.STRESS)
   void i14_mail_that_no_other_node_may_get_leaves_a_broken_idle_connection() throws Exception {
     AtomicInteger transactions = new AtomicInteger();
     SinkScript secondHangs =

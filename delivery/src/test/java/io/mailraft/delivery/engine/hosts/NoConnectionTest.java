@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.engine.rig.SocketShortage;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -19,11 +23,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Consequences of failed connection attempts. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class NoConnectionTest {
   private static final String A = "127.0.0.11";
   private final List<Received> received = new CopyOnWriteArrayList<>();
@@ -97,6 +100,7 @@ class NoConnectionTest {
   }
 
   @Test
+  @Needs(Prerequisite.SHELL)
   void while_this_node_can_open_no_socket_mail_waits_and_nobody_is_blamed() throws Exception {
     Process process =
         new ProcessBuilder(

@@ -2,12 +2,13 @@ package io.mailraft.delivery.engine.hosts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.KnownDifferences;
@@ -18,20 +19,14 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Mail is delivered to the hosts with which Postfix gets TLS, or TLS that DANE has verified. */
-@Tag("slow")
+@Needs({Prerequisite.ROOT, Prerequisite.POSTFIX, Prerequisite.PYTHON_CRYPTOGRAPHY})
 final class PosttlsFingerTest {
   @Test
   void the_differences_are_those_in_the_documentation(@TempDir Path directory) throws Exception {
-    assumeTrue(
-        PostfixProcess.isAvailable()
-            && new ProcessBuilder("/usr/bin/python3", "-c", "import cryptography").start().waitFor()
-                == 0,
-        "needs root, and the packages postfix and python3-cryptography");
     int port = FreePorts.free(1).getFirst();
     String nameServer = PostfixProcess.nameServerAddress();
     Files.setLastModifiedTime(

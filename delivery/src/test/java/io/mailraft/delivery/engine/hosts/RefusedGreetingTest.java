@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -18,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Hosts that refuse mail before the first transaction. */
+@InTier(Tier.STRESS)
 class RefusedGreetingTest {
   private static final SinkScript NEVER_ACCEPTS_MAIL =
       SinkScript.at(SessionStage.CONNECT, SinkAction.reply("521 5.3.2 No mail here"));

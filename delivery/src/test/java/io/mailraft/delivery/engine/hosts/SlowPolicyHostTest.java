@@ -8,14 +8,15 @@ import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.tls.PolicyHost;
 import io.mailraft.delivery.tls.StsPolicyStore;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.TestAuthority;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A policy host of MTA-STS that does not complete its answer. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class SlowPolicyHostTest {
   @Test
   void mail_waits_for_a_limited_time_and_other_mail_does_not_wait() throws Exception {

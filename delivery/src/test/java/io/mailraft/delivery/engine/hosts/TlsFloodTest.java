@@ -8,6 +8,8 @@ import io.mailraft.delivery.SecretReader;
 import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.tls.StsPolicyStore;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.TestAuthority;
@@ -22,12 +24,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Hosts whose TLS messages cost memory or time, and carry no reply. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 @Timeout(120)
 final class TlsFloodTest {
   private static final String MX = "mx.host.example";

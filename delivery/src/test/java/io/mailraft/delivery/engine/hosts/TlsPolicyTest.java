@@ -34,11 +34,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** TLS policies by recipient domain: DANE, MTA-STS and the operator's level. */
-@Tag("slow")
 final class TlsPolicyTest {
   private static final String MX = "mx.host.example";
   private static final String ENFORCE =

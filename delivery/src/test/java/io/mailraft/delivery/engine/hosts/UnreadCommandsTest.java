@@ -8,6 +8,8 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.delivery.status.ClaimProgress.Step;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.cluster.Await;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -17,11 +19,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A host that answers commands without reading them. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 final class UnreadCommandsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

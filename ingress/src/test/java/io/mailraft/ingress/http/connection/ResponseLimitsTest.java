@@ -8,6 +8,8 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.cluster.Await;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -30,11 +32,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Limits of responses and of HTTP/2 streams. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class ResponseLimitsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOOPBACK = "127.0.0.1";

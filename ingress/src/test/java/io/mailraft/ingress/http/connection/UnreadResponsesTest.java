@@ -10,6 +10,8 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.server.RequestEnd;
 import io.mailraft.testkit.cluster.Await;
 import io.netty.channel.Channel;
@@ -27,11 +29,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the server keeps for clients that read nothing, and for how long. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class UnreadResponsesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOOPBACK = "127.0.0.1";

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.security.account.Account;
 import java.io.IOException;
@@ -27,13 +29,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests limits of concurrent requests, and responses that fail before they are complete. */
-@Tag("slow")
+@InTier(Tier.STRESS)
 class BlockingCallsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int CONCURRENT_MAX = 4;

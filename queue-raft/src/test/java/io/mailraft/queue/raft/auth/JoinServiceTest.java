@@ -8,6 +8,8 @@ import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.member.JoinResponse;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
@@ -21,16 +23,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests of new nodes to a node whose certificate has the authority of its cluster. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(300)
 class JoinServiceTest {
   private static final ByteString SECRET = ByteString.copyFromUtf8("secret");
   private static final JoinRequest REQUEST =

@@ -8,6 +8,8 @@ import io.mailraft.api.link.Hello;
 import io.mailraft.api.member.RegistrationRequest;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.LedgerStateMachine;
 import io.mailraft.queue.raft.RaftHostSettings;
@@ -45,17 +47,11 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Rejection of callers of the Raft port that are not nodes of the cluster. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class PeerAuthenticationTest {
   private static final String JOIN = JoinService.JOIN.getFullMethodName();
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.LedgerStateMachine;
 import io.mailraft.queue.raft.SnapshotsTest;
 import io.mailraft.queue.raft.TestCluster;
@@ -23,17 +25,11 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.retry.RetryPolicies;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of access to the Raft port. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class RaftPortFilterTest {
   @TempDir Path directory;
 

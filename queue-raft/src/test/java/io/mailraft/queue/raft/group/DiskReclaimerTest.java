@@ -2,17 +2,16 @@ package io.mailraft.queue.raft.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.TestCluster;
 import java.nio.file.Path;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Test that the disk space of deleted rows is freed, although little is logged. */
-@Tag("slow")
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class DiskReclaimerTest {
   private static final int ROWS = 400;
   private static final int BODY_BYTES = 256 << 10;

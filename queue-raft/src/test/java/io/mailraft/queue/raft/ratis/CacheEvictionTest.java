@@ -2,6 +2,8 @@ package io.mailraft.queue.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.group.GroupReplica;
 import java.nio.file.Path;
@@ -12,12 +14,11 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.util.AutoCloseableLock;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated // The test looks at all threads of the process.
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class CacheEvictionTest {
   @TempDir Path directory;
 

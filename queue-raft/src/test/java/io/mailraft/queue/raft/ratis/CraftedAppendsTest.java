@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.testkit.FreePorts;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@link FollowerAppends} on a node whose peers are down. The test sends the requests. */
+@InTier(Tier.CLUSTER)
 class CraftedAppendsTest {
   private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
 

@@ -18,7 +18,6 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests of small logs with every error that one flipped bit, a truncation or lost sectors can
  * cause.
  */
-@Tag("slow")
 class LogVerifierTest {
   private static final int ENTRY_BYTES_MAX = 1 << 16;
   private static final int SECTOR = 512;

@@ -3,6 +3,8 @@ package io.mailraft.queue.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.SilentLinks;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.member.StorageMembership;
@@ -14,17 +16,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of calls to nodes that do not respond, until they are back. */
-@Tag("slow")
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
+@InTier(Tier.CLUSTER)
 class PeerConnectionsTest {
   /**
    * More calls than gRPC makes by itself during a test. It waits a second after the first call,

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.api.SocketOwner;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -18,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,8 +48,8 @@ class SocketOwnerTest {
   }
 
   @Test
+  @Needs({Prerequisite.ROOT, Prerequisite.PYTHON})
   void a_connection_to_another_users_process_is_that_users() throws Exception {
-    assumeTrue(SocketOwner.self() == 0, "needs root");
     String program =
         "import socket,sys; s=socket.socket(); s.bind(('127.0.0.1',0)); s.listen();"
             + " print(s.getsockname()[1], flush=True); c=s.accept()[0]; c.send(b'x'); c.recv(1)";
@@ -69,10 +72,10 @@ class SocketOwnerTest {
 
   /** The network namespace has so few hash buckets that the sockets share them. */
   @Test
-  @Tag("long")
+  @InTier(Tier.VOLUME)
+  @Needs(Prerequisite.NETWORK_NAMESPACES)
   void a_connection_is_found_while_others_close() throws Exception {
     String buckets = "/proc/sys/net/ipv4/tcp_child_ehash_entries";
-    assumeTrue(SocketOwner.self() == 0, "needs root");
     assumeTrue(Files.isWritable(Path.of(buckets)), "needs tcp_child_ehash_entries of Linux 6.1");
     List<String> command = new ArrayList<>();
     for (String step : List.of("echo 128 >" + buckets, "ip link set lo up")) {

@@ -15,10 +15,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests of the limit on entries that a follower has not applied yet. */
-@Timeout(300)
 class UnappliedBacklogTest {
   private static final int ENTRY_BYTES = 1000;
 

@@ -3,6 +3,8 @@ package io.mailraft.queue.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.SnapshotsTest;
 import io.mailraft.queue.raft.TestCluster;
@@ -18,16 +20,10 @@ import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests of the file of term and vote. */
-@Execution(ExecutionMode.CONCURRENT)
-@Timeout(300)
 class VoteFileTest {
   private static final RaftStorageMetadata VOTE =
       RaftStorageMetadata.valueOf(1_234, RaftPeerId.valueOf("n2"));
@@ -107,7 +103,7 @@ class VoteFileTest {
   }
 
   @Test
-  @Tag("slow")
+  @InTier(Tier.CLUSTER)
   void a_running_replica_uses_this_file() throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 3).startAll()) {
       cluster.propose(TestCluster.token(1));

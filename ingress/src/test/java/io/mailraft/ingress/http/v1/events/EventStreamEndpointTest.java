@@ -7,6 +7,8 @@ import com.linecorp.armeria.server.Server;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.config.ConfigLoader;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.submission.CursorCipher;
 import io.mailraft.ingress.http.submission.QueueAccess;
@@ -26,13 +28,12 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Event stream and cursors, with the queue of a single-node cluster. */
-@Tag("slow")
+@InTier(Tier.CLUSTER)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EventStreamEndpointTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

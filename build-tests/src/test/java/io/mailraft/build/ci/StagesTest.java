@@ -1,0 +1,105 @@
+package io.mailraft.build.ci;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
+import io.mailraft.harness.Tier;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Selection and results of the stages of {@code .ci/run}. The stages only print their commands. */
+@Needs({Prerequisite.GIT, Prerequisite.ROOT, Prerequisite.SHELL})
+class StagesTest {
+  private static final Path ROOT = Path.of(System.getProperty("mailraft.root"));
+  private static final String COMMIT =
+      "git add -A && git -c user.name=a -c user.email=a@example.com commit --allow-empty -qm a";
+
+  private static final String PRINTING_STAGES =
+      """
+      source .ci/run
+      for each in find_jdk need_{debian,conda,test_programs,container_engine} install_conda test_packages; do
+        eval "$each() { echo installs; }"
+      done
+      for each in stage_{workflows,docs,torture,packages,bare}; do eval "$each() { :; }"; done
+      run_tests() { echo "runs $*"; test ! -e "target/$stage-fails"; echo ends; }
+      """;
+
+  @TempDir Path clone;
+
+  @BeforeEach
+  void createRepository() throws Exception {
+    Files.copy(ROOT.resolve(".ci/run"), Files.createDirectory(clone.resolve(".ci")).resolve("run"));
+    shell(0, "mkdir target && echo target >.gitignore && git init -q && " + COMMIT);
+  }
+
+  private String shell(int status, String script) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder("bash", "-c", script).directory(clone.toFile());
+    // In a hook of git, these variables name the real repository.
+    builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
+    Process process = builder.redirectErrorStream(true).start();
+    String output = process.inputReader().readAllAsString();
+    assertThat(process.waitFor()).as(output).isEqualTo(status);
+    return output;
+  }
+
+  private String run(int status, String arguments) throws Exception {
+    return shell(status, PRINTING_STAGES + "main " + arguments);
+  }
+
+  private static List<String> find(String pattern, String output) {
+    return Pattern.compile(pattern).matcher(output).results().map(each -> each.group(1)).toList();
+  }
+
+  private List<String> stagesOfLong(int status) throws Exception {
+    return find("stage (\\S+)\n", run(status, "long"));
+  }
+
+  @Test
+  void the_command_of_the_readme_runs_before_any_installation() throws Exception {
+    String command = find("\n(mvn .*?) +#", Files.readString(ROOT.resolve("README.md"))).getFirst();
+
+    assertThat(run(0, ""))
+        .startsWith("\n.ci/run: stage default\nruns env -u JAVA_HOME " + command + "\n");
+  }
+
+  @Test
+  void long_runs_each_tier_once() throws Exception {
+    String tiers = "default," + String.join(",", find("-Dtier=(\\S+)", run(0, "long")));
+
+    assertThat(tiers.split(",", -1))
+        .containsExactlyInAnyOrderElementsOf(Stream.of(Tier.values()).map(Tier::label).toList());
+  }
+
+  @Test
+  void long_continues_with_the_stages_that_have_not_passed_at_this_commit() throws Exception {
+    List<String> all = run(0, "list long").lines().toList();
+    Path fault = Files.createFile(clone.resolve("target/zones-fails"));
+    assertThat(stagesOfLong(1)).isEqualTo(all);
+    assertThat(run(1, "results")).containsPattern("zones +FAILED").containsPattern("bare +passed");
+
+    Files.delete(fault);
+    assertThat(stagesOfLong(0)).containsExactly("zones");
+    assertThat(stagesOfLong(0)).isEmpty();
+    run(0, "results");
+
+    shell(0, COMMIT);
+    assertThat(stagesOfLong(0)).isEqualTo(all);
+  }
+
+  @Test
+  void results_with_uncommitted_changes_do_not_count() throws Exception {
+    Path change = Files.createFile(clone.resolve("New.java"));
+    run(0, "long");
+    assertThat(run(1, "results")).doesNotContain("passed");
+
+    Files.delete(change);
+    assertThat(run(1, "results")).doesNotContain("passed");
+  }
+}
