@@ -88,6 +88,8 @@ final class TestBed implements AutoCloseable {
                   .withSettings(settings(setup, servers))
                   .withEnvironments(setup.environments())
                   .withJavaOptions(javaOptions().toArray(String[]::new)));
+      // Unexpected exits are findings of ExitCodes.
+      cluster.allowFatalErrors();
       cleanupStack.push(cluster::close);
       this.clients =
           new LoadClients(

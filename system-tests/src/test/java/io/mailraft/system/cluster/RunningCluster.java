@@ -190,7 +190,11 @@ final class RunningCluster implements AutoCloseable {
     use(SinkScript.OBEDIENT, received -> {});
     if (hasNewShards()) {
       close();
-    } else {
+      return;
+    }
+    try {
+      cluster.requireNoFatalError();
+    } finally {
       IDLE.add(this);
     }
   }

@@ -239,6 +239,7 @@ public final class LocalCluster implements AutoCloseable {
   /** Names of the members, in a set that is never changed. */
   private volatile Set<String> members;
 
+  private volatile boolean allowsFatalErrors;
   private final Thread shutdownHook = new Thread(this::shutDown, "kill-nodes");
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(CALL_TIME_MAX).build();
 
@@ -481,10 +482,34 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
+  /** Disables {@link #requireNoFatalError}, for a caller that judges all exits itself. */
+  public void allowFatalErrors() {
+    allowsFatalErrors = true;
+  }
+
+  /**
+   * Checks that no node has exited with an error since the last check, even if it runs again. A
+   * caller that expects such an exit reads its status with {@link NodeProcess#awaitExit} or {@link
+   * NodeProcess#exitCode}.
+   *
+   * @throws IOException with the status and the last log lines of each other exit
+   */
+  public void requireNoFatalError() throws IOException {
+    List<String> exits = new ArrayList<>();
+    for (NodeProcess node : nodes.values()) {
+      exits.addAll(node.takeUnnoticedExits());
+    }
+    if (!exits.isEmpty() && !allowsFatalErrors) {
+      throw new IOException(String.join("\n", exits));
+    }
+  }
+
   /**
    * Kills all processes with SIGKILL, and removes the directory unless {@link Options#keep} is set.
    * In tests, which set the system property {@code mailraft.root}, the logs of the nodes are first
    * copied to {@code target/cluster-logs}, under the name of the directory.
+   *
+   * @throws IOException also if {@link #requireNoFatalError} fails
    */
   @Override
   public void close() throws IOException {
@@ -496,7 +521,11 @@ public final class LocalCluster implements AutoCloseable {
     }
     http.shutdownNow();
     killAll();
-    removeDirectory();
+    try {
+      requireNoFatalError();
+    } finally {
+      removeDirectory();
+    }
   }
 
   private void shutDown() {

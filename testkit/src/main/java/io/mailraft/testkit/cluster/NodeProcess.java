@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +30,9 @@ import java.util.stream.Stream;
 public final class NodeProcess {
   private static final int READY_LINE_CHARACTERS_MAX = 4096;
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(20);
+
+  /** Exit statuses after an orderly stop, and after SIGTERM during the start of the JVM. */
+  private static final Set<Integer> STOPPED = Set.of(0, 128 + 15);
 
   /** Ports of a node. */
   record Ports(int smtp, int http, int admin, int raft) {}
@@ -44,6 +48,11 @@ public final class NodeProcess {
   private CompletableFuture<String> readyLine = new CompletableFuture<>();
   private boolean paused;
   private int starts;
+
+  /** Whether the caller has killed the last process, or has learned how it ended. */
+  private boolean isExitKnown;
+
+  private final List<String> unnoticedExits = new ArrayList<>();
 
   NodeProcess(
       String id,
@@ -147,6 +156,7 @@ public final class NodeProcess {
     if (isAlive()) {
       throw new IllegalStateException(id + " is already running");
     }
+    recordUnnoticedExit();
     ProcessBuilder builder = launcher.launch(configFile, javaOptions);
     builder.command(
         Stream.of(environment.prefix(), builder.command(), List.of(options))
@@ -167,6 +177,7 @@ public final class NodeProcess {
     }
     process = Optional.of(started);
     paused = false;
+    isExitKnown = false;
     starts++;
     CompletableFuture<String> ready = new CompletableFuture<>();
     readyLine = ready;
@@ -238,6 +249,9 @@ public final class NodeProcess {
     try {
       return ready.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
+      synchronized (this) {
+        isExitKnown = true;
+      }
       throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
     } catch (TimeoutException e) {
       throw new TimeoutException(
@@ -258,6 +272,7 @@ public final class NodeProcess {
   /** Kills the process with SIGKILL, and waits for its end. */
   public synchronized void kill() throws InterruptedException {
     if (process.isPresent()) {
+      isExitKnown |= isAlive();
       process.get().toHandle().destroyForcibly();
       awaitKilled(KILL_TIMEOUT);
     }
@@ -289,7 +304,7 @@ public final class NodeProcess {
     if (!running.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
       throw new TimeoutException(id + " did not exit within " + timeout.toMillis() + " ms");
     }
-    return running.exitValue();
+    return exitCode();
   }
 
   /**
@@ -298,9 +313,25 @@ public final class NodeProcess {
    * @throws IllegalThreadStateException if the process is still running
    */
   public synchronized int exitCode() {
-    return process
-        .orElseThrow(() -> new IllegalStateException(id + " was not started"))
-        .exitValue();
+    int status =
+        process.orElseThrow(() -> new IllegalStateException(id + " was not started")).exitValue();
+    isExitKnown = true;
+    return status;
+  }
+
+  /** Returns the exits with an error that no caller has noticed since the last call. */
+  synchronized List<String> takeUnnoticedExits() throws IOException {
+    recordUnnoticedExit();
+    List<String> exits = List.copyOf(unnoticedExits);
+    unnoticedExits.clear();
+    return exits;
+  }
+
+  private void recordUnnoticedExit() throws IOException {
+    if (process.isPresent() && !isAlive() && !isExitKnown && !STOPPED.contains(exitCode())) {
+      unnoticedExits.add(
+          id + " exited unexpectedly with status " + exitCode() + ": " + lastLines());
+    }
   }
 
   /** Freezes the process with SIGSTOP. */

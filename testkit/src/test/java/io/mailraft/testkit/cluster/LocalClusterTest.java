@@ -11,11 +11,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@link LocalCluster} with fake nodes. */
-@Tag("slow")
 class LocalClusterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final NodeLauncher FAKE =
@@ -85,6 +83,23 @@ class LocalClusterTest {
       assertThat(cluster.node("n1").awaitExit(TIMEOUT)).isEqualTo(78);
       assertThat(cluster.node("n1").errorLog()).content().contains("bad config");
     }
+  }
+
+  @Test
+  void close_fails_after_an_exit_that_the_test_has_not_noticed() throws Exception {
+    LocalCluster cluster = create(1, "# invalid-config");
+    NodeProcess node = cluster.node("n1");
+    node.start();
+    Await.until(TIMEOUT, "n1 has exited", () -> !node.isAlive());
+    // Neither a late kill nor a restart hides the exit.
+    node.kill();
+    Files.writeString(
+        node.configFile(), Files.readString(node.configFile()).replace("invalid-config", ""));
+    cluster.startAll(TIMEOUT);
+
+    assertThatThrownBy(cluster::close)
+        .hasMessageContainingAll("n1 exited unexpectedly with status 78", "bad config");
+    assertThat(cluster.directory()).doesNotExist();
   }
 
   @Test
