@@ -35,10 +35,10 @@ public final class ZoneRun implements AutoCloseable {
   private static final Pattern ID = Pattern.compile("[0-9a-f]{18}");
 
   /**
-   * Longest time from the start of a send until the sink reads its RCPT, on a busy machine. Slots
-   * leave no room for this delay: a node may use one at the last moment, and the next one on time.
+   * Longest time from the start of a send until the sink reads its RCPT. Slots leave no room for
+   * this delay: a node may use one at the last moment, and the next one on time.
    */
-  private static final double ARRIVAL_DELAY_NANOS = 200e6;
+  private static final double ARRIVAL_DELAY_NANOS = 50e6;
 
   public final LocalCluster cluster;
   final SmtpSink sink;
