@@ -306,10 +306,6 @@ class ClaimDemandListenerTest {
         SmtpSink sink = sink("127.0.0.21", 0, SinkScript.OBEDIENT);
         Rig rig =
             Rig.byMx(sink.port(), dns.port())
-                // 400 lookups at once outlast the short timeout of the rig on a busy machine.
-                .dns(
-                    new DnsConfig(
-                        List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)))
                 .connections(100)
                 .feeder(feeder)
                 .throttling(tokens)

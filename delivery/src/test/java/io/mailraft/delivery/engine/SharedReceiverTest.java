@@ -8,6 +8,9 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.engine.rig.TokenCounter;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -132,6 +135,8 @@ class SharedReceiverTest {
     }
   }
 
+  @InTier(Tier.STRESS)
+  @RunsAlone
   @ParameterizedTest
   @EnumSource(names = {"MAIL", "RCPT", "DOT"})
   void i13_a_timeout_for_one_recipient_does_not_stop_other_mail_to_the_host(SessionStage stage)

@@ -10,6 +10,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
 import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.TestAuthority;
@@ -154,6 +155,7 @@ final class StsPoliciesTest {
     assertThat(host.requests()).isEqualTo(1);
   }
 
+  @RunsAlone
   @Test
   void silent_policy_hosts_delay_other_domains_only_shortly() throws Exception {
     String[] silent = new String[StsPolicyFetcher.REQUESTS_MAX];

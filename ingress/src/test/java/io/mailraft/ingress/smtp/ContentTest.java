@@ -8,6 +8,9 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Signing;
 import io.mailraft.api.log.SigningScope;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.queue.model.QueueException;
@@ -341,6 +344,8 @@ class ContentTest {
     }
   }
 
+  @InTier(Tier.STRESS)
+  @RunsAlone
   @Test
   void i1_yes_is_said_only_after_the_commit_returns() throws IOException {
     try (Listener listener =

@@ -6,6 +6,9 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
@@ -77,6 +80,8 @@ class FailedTlsTest {
         SinkAction.reply("220 2.0.0 Go ahead\n250 And more"));
   }
 
+  @InTier(Tier.STRESS)
+  @RunsAlone
   @ParameterizedTest
   @MethodSource("failures")
   void the_first_attempt_is_deferred_and_later_ones_use_clear_text(SinkAction failure)

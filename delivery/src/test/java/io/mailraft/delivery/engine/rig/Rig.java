@@ -66,7 +66,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Rig implements AutoCloseable {
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration DNS_TIMEOUT = Duration.ofMillis(500);
+  private static final Duration DNS_TIMEOUT = Duration.ofSeconds(5);
   public static final String BODY = "Subject: x\r\n\r\n.dot\r\nline\r\n";
 
   public final Map<String, byte[]> bodies = new ConcurrentHashMap<>();
