@@ -9,6 +9,8 @@ import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
@@ -239,6 +241,7 @@ class SmtpTransactionTest {
     }
   }
 
+  @InTier(Tier.STRESS)
   @ParameterizedTest
   @EnumSource(
       value = SessionStage.class,
