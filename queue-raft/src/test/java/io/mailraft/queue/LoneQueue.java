@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** Creates the queue of a single-node cluster. */
 public final class LoneQueue {
@@ -60,7 +59,7 @@ public final class LoneQueue {
   public static Queue start(Path directory, int shards) throws Exception {
     Queue queue = open(directory, shards);
     queue.start(_ -> {}, new IdleHost());
-    queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    QueueCluster.awaitStart(queue);
     return queue;
   }
 

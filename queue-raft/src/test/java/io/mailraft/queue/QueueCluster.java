@@ -169,7 +169,7 @@ public final class QueueCluster implements AutoCloseable {
       open(node);
     }
     for (Queue queue : running.values()) {
-      queue.joined().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
+      awaitStart(queue);
     }
     for (Queue queue : running.values()) {
       // The replicas of the shards open after that of the control group.
@@ -180,8 +180,14 @@ public final class QueueCluster implements AutoCloseable {
 
   public Queue start(String node) throws Exception {
     Queue queue = open(node);
-    queue.joined().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
+    awaitStart(queue);
     return queue;
+  }
+
+  /** Waits for the same conditions as a node does before it serves requests. */
+  public static void awaitStart(Queue queue) throws Exception {
+    queue.joined().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
+    await("cluster document", () -> queue.assignment().isPresent());
   }
 
   public QueueSettings settings(String node) {

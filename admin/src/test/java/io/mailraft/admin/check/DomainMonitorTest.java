@@ -11,6 +11,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.StreamPage;
@@ -22,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,7 +76,7 @@ class DomainMonitorTest {
               now::get,
               metrics);
       queue.start(_ -> {}, new IdleHost());
-      queue.joined().get(30, TimeUnit.SECONDS);
+      QueueCluster.awaitStart(queue);
       try (EventStream stream = queue.history().follow(EventCursor.parse("0"))) {
         monitor.onUse("example.com");
         monitor.onUse("relayed.example");

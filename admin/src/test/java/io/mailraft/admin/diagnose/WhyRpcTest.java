@@ -19,6 +19,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.testkit.cluster.Await;
@@ -30,7 +31,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -87,8 +87,7 @@ class WhyRpcTest {
     Queue queue = LoneQueue.open(directory);
     opened = Optional.of(queue);
     queue.start(_ -> {}, host);
-    queue.joined().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    assertThat(queue.documents().await(1, TIMEOUT)).isTrue();
+    QueueCluster.awaitStart(queue);
     Await.until(
         TIMEOUT,
         "an assignment with the zone",

@@ -9,12 +9,12 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.NodeAssignment;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,8 +47,7 @@ final class ReplicatedStsPoliciesTest {
       throws Exception {
     try (Queue queue = LoneQueue.open(directory)) {
       queue.start(_ -> {}, new NoDelivery());
-      queue.joined().get(30, TimeUnit.SECONDS);
-      assertThat(queue.documents().await(1, Duration.ofSeconds(30))).isTrue();
+      QueueCluster.awaitStart(queue);
       ReplicatedStsPolicies policies = new ReplicatedStsPolicies(queue.entries(), () -> now);
       Stored day = new Stored("1a", POLICY.formatted(86_400), now);
       Stored week = new Stored("2b", POLICY.formatted(604_800).replace("\n", "\r\n"), now);

@@ -8,12 +8,10 @@ import io.mailraft.harness.RunsAlone;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
-import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.NodeRecord;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,7 +64,7 @@ class UnequalSettingsTest {
         cluster.shards(node <= nodesWithMore ? 2 : 1).open("n" + node);
       }
       Queue queue = cluster.queue("n3");
-      queue.joined().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
+      QueueCluster.awaitStart(queue);
       await("difference", () -> !queue.health().unequalSettings().isEmpty());
       assertThat(queue.health().unequalSettings())
           .singleElement()
