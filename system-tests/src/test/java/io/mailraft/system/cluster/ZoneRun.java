@@ -36,9 +36,10 @@ public final class ZoneRun implements AutoCloseable {
 
   /**
    * Longest time from the start of a send until the sink reads its RCPT. Slots leave no room for
-   * this delay: a node may use one at the last moment, and the next one on time.
+   * this delay: a node may use one at the last moment, and the next one on time. The delay includes
+   * pauses of both processes, which also occur if a test runs alone.
    */
-  private static final double ARRIVAL_DELAY_NANOS = 50e6;
+  private static final double ARRIVAL_DELAY_NANOS = 200e6;
 
   public final LocalCluster cluster;
   final SmtpSink sink;
