@@ -7,6 +7,7 @@ import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
+import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
@@ -45,11 +46,13 @@ class NodeJoinTest {
   private List<Integer> ports = List.of();
   private Map<String, String> environment = Map.of();
   private SmtpSink sink;
+  private FakeDnsServer dns;
 
   @BeforeEach
   void start() throws Exception {
     ports = FreePorts.free(9);
     sink = SmtpSink.start(SmtpSink.Options.of(received -> {}));
+    dns = FakeDnsServer.start();
   }
 
   @AfterEach
@@ -61,6 +64,7 @@ class NodeJoinTest {
       }
     }
     sink.close();
+    dns.close();
   }
 
   /** Writes the settings of a node, with three ports for clients. */
@@ -73,6 +77,7 @@ class NodeJoinTest {
         http: { listen: "127.0.0.1:%d" }
         admin: { listen: "127.0.0.1:%d" }
         zones: { default: { host: 127.0.0.1, port: %d } }
+        dns: { servers: ["127.0.0.1:%d"] }
         %s
         """
             .formatted(
@@ -80,6 +85,7 @@ class NodeJoinTest {
                 ports.get(firstPort + 1),
                 ports.get(firstPort + 2),
                 sink.port(),
+                dns.port(),
                 more));
   }
 

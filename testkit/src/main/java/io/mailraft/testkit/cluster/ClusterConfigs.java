@@ -18,12 +18,14 @@ final class ClusterConfigs {
    * Writes the config file of each node, and certificates if a node does not listen on 127.0.0.1.
    *
    * @param members nodes that found the cluster
+   * @param dnsPort port of a name server on 127.0.0.1, for nodes whose settings name none
    */
   static void write(
       List<NodeProcess> nodes,
       List<NodeProcess> members,
       Path directory,
-      LocalCluster.Options options)
+      LocalCluster.Options options,
+      int dnsPort)
       throws IOException {
     String peers =
         members.stream()
@@ -47,12 +49,14 @@ final class ClusterConfigs {
       settings.add(tls(certificate.certificate(), certificate.key(), certificate.authority()));
     }
     for (NodeProcess node : nodes) {
-      Files.writeString(node.configFile(), config(node, String.join(", ", settings), options));
+      Files.writeString(
+          node.configFile(), config(node, String.join(", ", settings), options, dnsPort));
     }
   }
 
   /** Writes the config file of a node that gets the other settings of the cluster by joining it. */
-  static void writeForJoin(NodeProcess node, Path directory, LocalCluster.Options options)
+  static void writeForJoin(
+      NodeProcess node, Path directory, LocalCluster.Options options, int dnsPort)
       throws IOException {
     Path tls = directory.resolve(TLS_DIRECTORY);
     String settings =
@@ -60,7 +64,7 @@ final class ClusterConfigs {
             tls.resolve(PeerCertificate.CERTIFICATE_FILE),
             tls.resolve(PeerCertificate.KEY_FILE),
             tls.resolve(PeerCertificate.AUTHORITY_FILE));
-    Files.writeString(node.configFile(), config(node, settings, options));
+    Files.writeString(node.configFile(), config(node, settings, options, dnsPort));
   }
 
   private static String tls(Path certificate, Path key, Path authority) {
@@ -69,7 +73,7 @@ final class ClusterConfigs {
   }
 
   private static String config(
-      NodeProcess node, String clusterSettings, LocalCluster.Options options) {
+      NodeProcess node, String clusterSettings, LocalCluster.Options options, int dnsPort) {
     String address = node.environment().address();
     // Only processes of this test can connect to a private network namespace.
     String allow = node.environment().isLoopback() ? "" : ", allow: [0.0.0.0/0]";
@@ -80,6 +84,12 @@ final class ClusterConfigs {
             : "delivery: { helo: " + node.id() + ".example }\n";
     // Tests read the complete log repeatedly, so it is kept small.
     String log = options.settings().contains("log:") ? "" : "log: { messages: false }\n";
+    // Tests must neither query nor depend on the name server of the machine. A private network
+    // namespace cannot reach that server.
+    String dns =
+        options.settings().contains("dns:") || !node.environment().isLoopback()
+            ? ""
+            : "dns: { servers: [\"127.0.0.1:%d\"] }\n".formatted(dnsPort);
     return """
     node: { id: %s, dataDir: "%s", addresses: [%s] }
     cluster: { %s }
@@ -104,7 +114,7 @@ final class ClusterConfigs {
             node.admin().getPort(),
             options.sink().getAddress().getHostAddress(),
             options.sink().getPort(),
-            delivery + log,
+            delivery + log + dns,
             options.settings().replace("${node}", node.id()));
   }
 }

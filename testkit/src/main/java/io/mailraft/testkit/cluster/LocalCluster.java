@@ -10,6 +10,7 @@ import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,7 +35,8 @@ import java.util.stream.Stream;
 
 /**
  * Cluster of node processes on this machine. The nodes listen on free ports. All files are in one
- * directory, except for data directories that a {@link NodeEnvironment} names.
+ * directory, except for data directories that a {@link NodeEnvironment} names. Unless the settings
+ * name a name server, nodes on 127.0.0.1 get one that knows no name.
  */
 public final class LocalCluster implements AutoCloseable {
   private static final int NODES_MAX = 9;
@@ -235,6 +237,7 @@ public final class LocalCluster implements AutoCloseable {
   private final Path directory;
   private final Options options;
   private final Map<String, NodeProcess> nodes;
+  private final FakeDnsServer dns;
 
   /** Names of the members, in a set that is never changed. */
   private volatile Set<String> members;
@@ -243,10 +246,12 @@ public final class LocalCluster implements AutoCloseable {
   private final Thread shutdownHook = new Thread(this::shutDown, "kill-nodes");
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(CALL_TIME_MAX).build();
 
-  private LocalCluster(Path directory, Options options, Map<String, NodeProcess> nodes) {
+  private LocalCluster(
+      Path directory, Options options, Map<String, NodeProcess> nodes, FakeDnsServer dns) {
     this.directory = directory;
     this.options = options;
     this.nodes = nodes;
+    this.dns = dns;
     this.members =
         nodes.keySet().stream().limit(options.nodes()).collect(Collectors.toUnmodifiableSet());
   }
@@ -287,8 +292,14 @@ public final class LocalCluster implements AutoCloseable {
               options.environment(id)));
     }
     List<NodeProcess> all = List.copyOf(nodes.values());
-    ClusterConfigs.write(all, all.subList(0, options.nodes()), directory, options);
-    LocalCluster cluster = new LocalCluster(directory, options, nodes);
+    FakeDnsServer dns = FakeDnsServer.start();
+    try {
+      ClusterConfigs.write(all, all.subList(0, options.nodes()), directory, options, dns.port());
+    } catch (IOException | RuntimeException e) {
+      dns.close();
+      throw e;
+    }
+    LocalCluster cluster = new LocalCluster(directory, options, nodes, dns);
     Runtime.getRuntime().addShutdownHook(cluster.shutdownHook);
     return cluster;
   }
@@ -314,7 +325,7 @@ public final class LocalCluster implements AutoCloseable {
    * node join} needs it.
    */
   public void prepareJoin(NodeProcess node) throws IOException {
-    ClusterConfigs.writeForJoin(node, directory, options);
+    ClusterConfigs.writeForJoin(node, directory, options, dns.port());
   }
 
   /**
@@ -325,7 +336,7 @@ public final class LocalCluster implements AutoCloseable {
     for (NodeProcess node : nodes.values()) {
       Files.deleteIfExists(Path.of(node.configFile() + ".joined"));
     }
-    ClusterConfigs.write(allNodes(), nodes(), directory, options.withShards(shards));
+    ClusterConfigs.write(allNodes(), nodes(), directory, options.withShards(shards), dns.port());
   }
 
   /** Adds a node that has joined the cluster to {@link #nodes}. */
@@ -521,7 +532,7 @@ public final class LocalCluster implements AutoCloseable {
     }
     http.shutdownNow();
     killAll();
-    try {
+    try (dns) {
       requireNoFatalError();
     } finally {
       removeDirectory();
