@@ -15,6 +15,7 @@ import io.mailraft.queue.raft.member.Member;
 import io.mailraft.testkit.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -141,6 +142,35 @@ final class MembershipChangeTest {
       cluster.sink("n2").manner(Sink.Manner.DELIVER);
       cluster.awaitEmpty();
       assertThat(cluster.deliveredTimes(id, 1)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void node_without_a_leader_requests_a_vote_at_the_new_address_of_a_member() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
+      // A leader would change to the new address because of its silent follower.
+      List<String> leaders = List.of(cluster.leader("control"), cluster.leader("shard-0"));
+      List<String> nodes =
+          cluster.running().stream().sorted(Comparator.comparing(leaders::contains)).toList();
+      Queue follower = cluster.queue(nodes.get(0));
+      String moved = nodes.get(1);
+      HostPort next = new HostPort("127.0.0.1", FreePorts.free(1).getFirst());
+      follower.members().changeAddress(moved, next);
+      QueueCluster.await(
+          "new address on " + moved,
+          () ->
+              cluster.queue(moved).members().present().stream()
+                  .anyMatch(member -> member.address().equals(next)));
+      cluster.stop(moved);
+      // The moved node lacks this message, so only the follower can win the election.
+      MessageId id = QueueCluster.submit(follower, QueueCluster.body(1000), 1);
+      cluster.stop(nodes.get(2));
+
+      cluster.start(moved);
+
+      cluster.running().forEach(node -> cluster.sink(node).manner(Sink.Manner.DELIVER));
+      QueueCluster.await("delivery", () -> cluster.deliveredTimes(id, 1) > 0);
+      cluster.awaitEmpty();
     }
   }
 

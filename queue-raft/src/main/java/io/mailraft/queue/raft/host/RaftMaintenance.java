@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.host;
 
+import com.google.common.base.Stopwatch;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.raft.ratis.PeerConnections;
@@ -61,10 +62,16 @@ final class RaftMaintenance implements AutoCloseable {
     if (catchingUp) {
       return;
     }
+    Stopwatch withoutLeader = Stopwatch.createStarted();
     schedule(
         "raft-candidate-connections",
         settings.electionTimeout().dividedBy(2),
         () -> {
+          if (replicas.get().stream()
+              .flatMap(replica -> replica.division().stream())
+              .noneMatch(RaftMaintenance::isVoterWithoutLeader)) {
+            withoutLeader.reset().start();
+          }
           // This node may be a candidate that must request votes from the other nodes.
           if (replicas.get().stream().anyMatch(replica -> replica.leader().isEmpty())) {
             channels.connect();
@@ -80,6 +87,7 @@ final class RaftMaintenance implements AutoCloseable {
                     .flatMap(replica -> replica.division().stream())
                     .map(division -> division.getInfo().getRoleInfoProto())
                     .toList(),
+                withoutLeader.elapsed().compareTo(silence) >= 0,
                 silence));
     schedule(
         "raft-stuck-followers",
@@ -92,6 +100,11 @@ final class RaftMaintenance implements AutoCloseable {
                       StuckFollowerWorkaround.resetIfStuck(server, division, silence);
                       TransitionalVoter.start(division);
                     }));
+  }
+
+  private static boolean isVoterWithoutLeader(RaftServer.Division replica) {
+    return replica.getInfo().getLeaderId() == null
+        && replica.getRaftConf().getPeer(replica.getId()) != null;
   }
 
   @Override

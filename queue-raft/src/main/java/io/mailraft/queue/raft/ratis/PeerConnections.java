@@ -152,15 +152,18 @@ public final class PeerConnections {
    * node answers in any group, even if another group is not open there yet.
    *
    * @param roles roles of this node in its groups
+   * @param needsVotes whether this node has been a voter without a leader for the time of {@code
+   *     silence}. The roles do not show this: if its calls are refused, a node is a candidate only
+   *     for moments
    * @param silence time without a message, longer than any call takes; call this method at this
    *     interval
    */
-  public void renewSilent(List<RoleInfoProto> roles, Duration silence) {
+  public void renewSilent(List<RoleInfoProto> roles, boolean needsVotes, Duration silence) {
     Set<RaftPeerId> silent = new LinkedHashSet<>();
+    if (needsVotes) {
+      silent.addAll(others());
+    }
     for (RoleInfoProto role : roles) {
-      if (role.getCandidateInfo().getLastLeaderElapsedTimeMs() >= silence.toMillis()) {
-        silent.addAll(others());
-      }
       role.getLeaderInfo().getFollowerInfoList().stream()
           .filter(follower -> follower.getLastRpcElapsedTimeMs() >= silence.toMillis())
           .forEach(follower -> silent.add(RaftPeerId.valueOf(follower.getId().getId())));
