@@ -2,6 +2,8 @@ package io.mailraft.delivery.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.testkit.FakeDnsServer;
@@ -127,14 +129,26 @@ class RouteTest {
       dns.nullMx("null.example").mx("bare.example", 10, "nowhere.example");
       dns.cname("only.example", "text.example").mx("self.example", 5, "mx.example");
       dns.mx("text.example", 1, "x.example").forget("text.example");
-      dns.servfail("ill.example").silent("mute.example");
+      dns.servfail("ill.example");
       assertEnd(rig, "null.example", Outcome.Bounced.class, "556 5.1.10 ");
       assertEnd(rig, "missing.example", Outcome.Bounced.class, "550 5.1.2 ");
       assertEnd(rig, "bare.example", Outcome.Bounced.class, "550 5.4.4 ");
       assertEnd(rig, "self.example", Outcome.Bounced.class, "554 5.4.6 ");
       assertEnd(rig, "ill.example", Outcome.Deferred.class, "451 4.4.3 ");
-      assertEnd(rig, "mute.example", Outcome.Deferred.class, "451 4.4.3 ");
       assertEnd(rig, "[nonsense]", Outcome.Bounced.class, "550 5.1.2 ");
+    }
+  }
+
+  @Test
+  void defers_if_the_name_server_is_silent() throws Exception {
+    try (FakeDnsServer dns = FakeDnsServer.start().silent("mute.example");
+        Rig rig =
+            Rig.byMx(1, dns.port())
+                .dns(
+                    new DnsConfig(
+                        List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofMillis(200)))
+                .start()) {
+      assertEnd(rig, "mute.example", Outcome.Deferred.class, "451 4.4.3 ");
     }
   }
 
