@@ -8,8 +8,10 @@ import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
+import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
@@ -47,6 +49,7 @@ public final class TestCluster implements AutoCloseable {
   private final Map<String, RaftHost> running = new LinkedHashMap<>();
   private final Map<String, FatalErrors> fatalErrors = new ConcurrentHashMap<>();
   private final Map<String, LedgerStateMachine> stateMachines = new LinkedHashMap<>();
+  private final Map<String, CurrentMembers> members = new LinkedHashMap<>();
   private Duration openingTime = Duration.ZERO;
   private Duration electionTimeout = Duration.ofMillis(300);
   private Optional<SilentLinks> links = Optional.empty();
@@ -141,8 +144,15 @@ public final class TestCluster implements AutoCloseable {
 
   public RaftHost start(String node) throws IOException {
     LedgerStateMachine stateMachine = new LedgerStateMachine(openingTime);
+    CurrentMembers known = CurrentMembers.of(settings(node));
+    members.put(node, known);
     RaftHost host =
-        new RaftHost(settings(node), List.of(new GroupSpec(GROUP, stateMachine)), services);
+        new RaftHost(
+            settings(node),
+            known,
+            List.of(new GroupSpec(GROUP, stateMachine)),
+            services,
+            new PeriodicTasks());
     host.start();
     host.onBroken(fatalErrors(node));
     running.put(node, host);
@@ -162,6 +172,13 @@ public final class TestCluster implements AutoCloseable {
         snapshotLogBytes,
         32 << 20,
         InstantSource.system());
+  }
+
+  /** Changes the address of a node in the member lists of all nodes. The node does not move. */
+  public void announceAddress(String node, HostPort address) {
+    for (CurrentMembers known : members.values()) {
+      known.update(known.list().with(known.list().member(node).orElseThrow().with(address)));
+    }
   }
 
   public void stop(String node) {

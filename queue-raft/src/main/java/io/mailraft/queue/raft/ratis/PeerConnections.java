@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -52,6 +53,9 @@ public final class PeerConnections {
   /** Map of the connections. Ratis has no method that changes the address of a node. */
   private final Field proxies;
 
+  /** Lock under which Ratis replaces a connection. */
+  private final Field resetLock;
+
   /** Address that Ratis uses for each node. */
   private final Map<String, HostPort> addresses = new ConcurrentHashMap<>();
 
@@ -72,6 +76,8 @@ public final class PeerConnections {
       resetBackoff.setAccessible(true);
       this.proxies = PeerProxyMap.class.getDeclaredField("peers");
       proxies.setAccessible(true);
+      this.resetLock = PeerProxyMap.class.getDeclaredField("resetLock");
+      resetLock.setAccessible(true);
     } catch (ReflectiveOperationException e) {
       throw unsupported(e);
     }
@@ -98,20 +104,31 @@ public final class PeerConnections {
   }
 
   /**
-   * Connects to the new address of a member, if it has changed. The old connection is used as long
-   * as it works, because the member moves to its new address only when it is restarted.
+   * Connects to the new address of a member, if the member has moved. A member moves only when it
+   * is restarted, so its silence can have another cause. A joining node never had the old address.
    */
-  private boolean changeAddress(RaftPeerId node) {
-    Optional<Member> member = members.list().member(node.toString());
-    if (member.isEmpty()
-        || member.get().address().equals(addresses.put(node.toString(), member.get().address()))) {
+  private boolean changeAddress(RaftPeerId node, Duration timeout) {
+    Optional<Member> moved =
+        members
+            .list()
+            .member(node.toString())
+            .filter(member -> !member.address().equals(addresses.get(member.name())))
+            .filter(
+                member ->
+                    member.state() == Member.State.JOINING
+                        || isListening(member.address(), timeout));
+    if (moved.isEmpty()) {
       return false;
     }
-    LOG.info("address of a node changed node={} address={}", node, member.get().address());
     try {
-      Closeable old = rpc.getProxies().getProxy(node);
-      ((Map<?, ?>) proxies.get(rpc.getProxies())).remove(node);
-      rpc.getProxies().addRaftPeers(peers(List.of(member.get())));
+      Closeable old;
+      synchronized (resetLock.get(rpc.getProxies())) {
+        old = rpc.getProxies().getProxy(node);
+        ((Map<?, ?>) proxies.get(rpc.getProxies())).remove(node);
+        rpc.getProxies().addRaftPeers(peers(List.of(moved.get())));
+        addresses.put(node.toString(), moved.get().address());
+      }
+      LOG.info("address of a node changed node={} address={}", node, moved.get().address());
       old.close();
     } catch (IOException e) {
       LOG.debug("connection to the old address is closed node={}", node, e);
@@ -119,6 +136,16 @@ public final class PeerConnections {
       throw new IllegalStateException(e);
     }
     return true;
+  }
+
+  private static boolean isListening(HostPort address, Duration timeout) {
+    try (Socket socket = new Socket()) {
+      socket.connect(address.toSocketAddress(), Math.toIntExact(timeout.toMillis()));
+      return true;
+    } catch (IOException e) {
+      LOG.debug("new address of a node is not reachable address={}", address, e);
+      return false;
+    }
   }
 
   /** Converts members to the class of Ratis. */
@@ -148,7 +175,7 @@ public final class PeerConnections {
 
   /**
    * Replaces the connections to silent nodes that this node must call: as their leader, or as a
-   * candidate without a known leader. All groups share the connection to a node. So it works if the
+   * voter without a known leader. All groups share the connection to a node. So it works if the
    * node answers in any group, even if another group is not open there yet.
    *
    * @param roles roles of this node in its groups
@@ -186,7 +213,7 @@ public final class PeerConnections {
       // Closing a connection takes seconds if the peer does not respond.
       Thread.startVirtualThread(
           () -> {
-            if (!changeAddress(node)) {
+            if (!changeAddress(node, silence.dividedBy(2))) {
               rpc.getProxies().resetProxy(node);
             }
           });

@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of calls to nodes that do not respond, until they are back. */
 @InTier(Tier.CLUSTER)
@@ -51,17 +53,26 @@ class PeerConnectionsTest {
     }
   }
 
-  @Test
-  void i1_nodes_elect_a_leader_over_new_connections_after_a_long_network_failure()
-      throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void i1_nodes_elect_a_leader_over_new_connections_after_a_long_network_failure(
+      boolean haveUnusedAddresses) throws Exception {
     Map<String, HostPort> peers = TestCluster.freePeers(3);
     try (SilentLinks links = new SilentLinks(peers);
         TestCluster cluster =
-            new TestCluster(directory, "silent", peers, 1L << 40, _ -> Optional.empty())
+            new TestCluster(
+                    directory,
+                    "silent-" + haveUnusedAddresses,
+                    peers,
+                    1L << 40,
+                    _ -> Optional.empty())
                 .withLinks(links)
                 .startAll()) {
       cluster.propose(TestCluster.token(1));
       cluster.settle();
+      if (haveUnusedAddresses) {
+        TestCluster.freePeers(3).forEach(cluster::announceAddress);
+      }
       links.cut();
       TestCluster.await(
           "cluster without a leader",
