@@ -24,7 +24,7 @@ jobs:
     needs: check
     uses: ./.github/workflows/run.yml
     with:
-      stages: packages containers
+      stages: packages containers chart
       keep-packages: true
   # Only this job can write, and it runs no code of dependencies.
   draft:
