@@ -15,6 +15,7 @@ import io.mailraft.delivery.engine.rig.SlowRatePermits;
 import io.mailraft.delivery.engine.rig.TokenCounter;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.harness.InTier;
+import io.mailraft.harness.RunsAlone;
 import io.mailraft.harness.Tier;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionPoint;
@@ -92,6 +93,7 @@ class SendGateTest {
     return found;
   }
 
+  @RunsAlone
   @Test
   void i7_a_zone_never_starts_more_sends_than_its_rate_gives_and_uses_all_of_them()
       throws Exception {
