@@ -18,8 +18,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Jazzer targets for all parsers of foreign input. The first line of an input names the parser. A
- * normal build runs the seeds and the stored findings; {@code torture/fuzz} searches for new ones.
+ * Jazzer targets for all parsers of foreign input. The first line of an input names the parser. The
+ * tier {@code stress} runs the seeds and the stored findings; {@code torture/fuzz} searches for new
+ * ones.
  */
 @InTier(Tier.STRESS)
 class ParserFuzzTest {
@@ -47,7 +48,7 @@ class ParserFuzzTest {
     return System.getenv("JAZZER_FUZZ") != null;
   }
 
-  /** A normal build leaves out the shapes, because {@link ParserGrowthTest} runs them. */
+  /** Only fuzzing uses the shapes, because {@link ParserGrowthTest} already runs them. */
   private static Stream<Arguments> seeds(Function<Shape, byte[]> form) {
     return ForeignParsers.ALL.stream()
         .flatMap(

@@ -45,8 +45,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Jazzer targets for apply of both state machines. An input becomes a log of records that the
  * leader would let through. Apply must never throw, and two replicas must end with equal checksums.
- * A normal build runs random seeds and the stored findings; {@code torture/fuzz} searches for new
- * ones.
+ * The tier {@code stress} runs random seeds and the stored findings; {@code torture/fuzz} searches
+ * for new ones.
  */
 @InTier(Tier.STRESS)
 class StateMachineFuzzTest {
