@@ -37,6 +37,9 @@ final class Counters {
   /** Changes of the current entry. */
   private final Map<Lane, DeliveryCounts> changed = new HashMap<>();
 
+  /** Changes of the current entry by zone, between {@link #write} and {@link #applied}. */
+  private final Map<String, DeliveryCounts> changedZones = new HashMap<>();
+
   private final AtomicLong bytes = new AtomicLong();
 
   /** Heap of the active lanes by the id of their account. */
@@ -58,6 +61,7 @@ final class Counters {
     attempts.clear();
     zones.clear();
     changed.clear();
+    changedZones.clear();
     view.scan(
         ShardKeys.COUNTER,
         ShardKeys.FIRST,
@@ -138,7 +142,6 @@ final class Counters {
 
   /** Writes the rows that changed since the last call. */
   void write(Batch batch) {
-    updateZones();
     for (Map.Entry<Lane, DeliveryCounts> change : changed.entrySet()) {
       Lane lane = change.getKey();
       DeliveryCounts counts = lane(lane, batch).plus(change.getValue());
@@ -149,6 +152,7 @@ final class Counters {
         throw new ApplyException("a counter of " + lane + " would be negative: " + counts);
       }
       remember(lane, counts);
+      changedZones.merge(lane.zone(), change.getValue(), DeliveryCounts::plus);
       Pace pace = pace(lane, counts);
       if (counts.equals(DeliveryCounts.ZERO)) {
         batch.delete(ShardKeys.COUNTER, ShardKeys.lane(lane));
@@ -172,13 +176,13 @@ final class Counters {
   }
 
   /**
-   * Changes each zone once per entry. Otherwise, a reader could miss a delivery that has left one
-   * state, and has not entered the next one yet.
+   * Updates the zones after the batch is committed, so that a reader of a count finds its rows.
+   *
+   * <p>Changes each zone once per entry. Otherwise, a reader could miss a delivery that has left
+   * one state, and has not entered the next one yet.
    */
-  private void updateZones() {
-    Map<String, DeliveryCounts> sums = new HashMap<>();
-    changed.forEach((lane, change) -> sums.merge(lane.zone(), change, DeliveryCounts::plus));
-    sums.forEach(
+  void applied() {
+    changedZones.forEach(
         (zone, sum) ->
             zones.compute(
                 zone,
@@ -186,6 +190,7 @@ final class Counters {
                   DeliveryCounts after = before == null ? sum : before.plus(sum);
                   return after.equals(DeliveryCounts.ZERO) ? null : after;
                 }));
+    changedZones.clear();
   }
 
   /** Returns the numbers of a lane. Reads its row unless the lane is active. */

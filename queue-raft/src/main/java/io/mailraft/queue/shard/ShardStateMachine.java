@@ -183,6 +183,7 @@ final class ShardStateMachine implements ReplicatedState {
   @Override
   public void applied(AppliedPosition at) {
     try {
+      counters.applied();
       traffic.applied(at);
       List<DeliveryTable.Event> events = deliveries.takeEvents();
       Optional<ShardEvents> to = listener;

@@ -31,6 +31,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -157,7 +158,7 @@ class ShardLeaderTest {
     assertThat(claimed()).isEqualTo(1);
     outcome(received.getFirst(), OutcomeKind.RETURNED);
     await(() -> stateMachine.counters().lane(to, group.view()).queued() == 3);
-    assertThat(stateMachine.counters().zones()).containsOnlyKeys("bulk");
+    await(() -> stateMachine.counters().zones().keySet().equals(Set.of("bulk")));
     leader.credit(NODE, EPOCH, Map.of("bulk", 10), List.of());
     await(() -> received.size() == 4);
     assertThat(received.getLast().getZone()).isEqualTo("bulk");
