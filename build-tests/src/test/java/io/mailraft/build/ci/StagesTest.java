@@ -40,7 +40,9 @@ class StagesTest {
   }
 
   private String shell(int status, String script) throws Exception {
-    ProcessBuilder builder = new ProcessBuilder("bash", "-c", script).directory(clone.toFile());
+    ProcessBuilder builder =
+        new ProcessBuilder("env", "--default-signal=INT", "bash", "-c", script)
+            .directory(clone.toFile());
     // In a hook of git, these variables name the real repository.
     builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
     Process process = builder.redirectErrorStream(true).start();
@@ -91,6 +93,15 @@ class StagesTest {
 
     shell(0, COMMIT);
     assertThat(stagesOfLong(0)).isEqualTo(all);
+  }
+
+  @Test
+  void an_interrupt_ends_the_run_even_if_the_program_of_the_stage_handles_it() throws Exception {
+    String interrupted = "run_tests() { kill -INT $$; return 130; }\n";
+
+    assertThat(shell(130, PRINTING_STAGES + interrupted + "main default docs"))
+        .doesNotContain("stage docs");
+    assertThat(run(1, "results")).containsPattern("default +not run");
   }
 
   @Test
