@@ -224,9 +224,11 @@ class RemoteShardTest {
   @Order(5)
   void i6_reading_continues_with_another_replica_after_a_failure() throws Exception {
     byte[] body = body(3 * Chunk.BYTES_MAX);
+    long before = local.browser().zone(UNSERVED).total();
     MessageId id = submit(remote, UNSERVED, "content", body, 1);
     for (Queue queue : List.of(local, cluster.queue("n2"), remote)) {
       await("message on each node", () -> queue.browser().message(id).isPresent());
+      await("count on each node", () -> queue.browser().zone(UNSERVED).total() == before + 1);
     }
     awaitSame("counts", Queue::zones);
     Map<String, DeliveryCounts> zones = local.zones();

@@ -17,6 +17,7 @@ import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -231,6 +232,16 @@ class ZoneMtaExamplesTest {
     String active = submit("example@hold.example");
     String deferredId = submit("example@example.com");
     awaitDeferred(deferredId, 1);
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the count follows the row",
+        () -> {
+          try {
+            return calls.get("/counter/zone/default").object().get("active").getAsLong() == 1;
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
     JsonObject counter =
         JsonParser.parseString(shell("curl http://localhost:8080/counter/zone/default"))
             .getAsJsonObject();
