@@ -26,6 +26,7 @@
     <module>plugin-api</module>
     <module>testkit</module>
     <module>mail</module>
+    <module>patched-ratis</module>
     <module>queue-raft</module>
     <module>delivery</module>
     <module>security</module>
@@ -49,6 +50,8 @@
     <java.required>25</java.required>
     <!-- Maven may run on an older JDK than the compiler; the profile for a newer one needs no process for each module. -->
     <mailraft.compiler.fork>true</mailraft.compiler.fork>
+    <!-- Java for steps of the build: that of the toolchain, or that of Maven if it is new enough. -->
+    <mailraft.java>java</mailraft.java>
 
     <angus-mail.version>2.0.5</angus-mail.version>
     <archunit.version>1.4.1</archunit.version>
@@ -111,6 +114,7 @@
     <dependency-plugin.version>3.9.0</dependency-plugin.version>
     <deploy-plugin.version>3.1.4</deploy-plugin.version>
     <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
+    <exec-plugin.version>3.6.4</exec-plugin.version>
     <extra-enforcer-rules.version>1.11.0</extra-enforcer-rules.version>
     <install-plugin.version>3.1.4</install-plugin.version>
     <jar-plugin.version>3.5.0</jar-plugin.version>
@@ -183,6 +187,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-plugin-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-patched-ratis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -390,12 +399,17 @@
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-server</artifactId>
+        <artifactId>ratis-server-api</artifactId>
         <version>${ratis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-grpc</artifactId>
+        <artifactId>ratis-client</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-metrics-api</artifactId>
         <version>${ratis.version}</version>
       </dependency>
       <dependency>
@@ -953,6 +967,7 @@
       </activation>
       <properties>
         <mailraft.compiler.fork>false</mailraft.compiler.fork>
+        <mailraft.java>${java.home}/bin/java</mailraft.java>
         <mailraft.tests.forks.max>3</mailraft.tests.forks.max>
       </properties>
     </profile>

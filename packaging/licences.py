@@ -53,6 +53,7 @@ EMBEDDED = {
     "guava": [PUBLIC_SUFFIXES],
     "jsr305": [("annotations of Java Concurrency in Practice", "CC-BY-2.5", "2005 Brian Goetz")],
     "mailraft-admin": [("htm", "Apache-2.0", None)],
+    "mailraft-patched-ratis": [("ratis-server and ratis-grpc of Apache Ratis, changed by the patches in this jar", "Apache-2.0", None)],
     "prometheus-metrics-exposition-formats": [PROTOBUF],
     "ratis-thirdparty-misc": [PROTOBUF],
     "rhino": [("number conversion of V8", "BSD-3-Clause", "2010 the V8 project authors")],

@@ -33,12 +33,8 @@
       <artifactId>re2j</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-patched-ratis</artifactId>
     </dependency>
     <!-- Ratis finds it as a service and does not start without one. -->
     <dependency>

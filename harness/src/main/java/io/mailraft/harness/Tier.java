@@ -26,6 +26,10 @@ public enum Tier {
   MEMBERS(20),
   /** Needs a large amount of mail or data. */
   VOLUME(20),
+  /** Needs a new Raft group for each fault at each message and method. */
+  ENUMERATION(20),
+  /** Needs a build of Ratis without one of its patches. */
+  RATIS_BUGS(20),
   /** Needs torture runs with seeded bugs of the queue. */
   QUEUE_BUGS(20),
   /** Needs torture runs with seeded bugs that applications would notice. */

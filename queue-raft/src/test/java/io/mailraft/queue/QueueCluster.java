@@ -15,6 +15,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.RaftInvariants;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.queue.task.PeriodicTasks;
@@ -58,6 +59,7 @@ public final class QueueCluster implements AutoCloseable {
   private final Map<String, Map<String, HostPort>> configured = new HashMap<>();
 
   private final Map<String, Queue> running = new LinkedHashMap<>();
+  private final RaftInvariants invariants = new RaftInvariants(_ -> true);
   private final Map<String, FatalErrors> fatalErrors = new ConcurrentHashMap<>();
   private final Map<String, Sink> sinks = new LinkedHashMap<>();
   private final AtomicLong skippedMillis = new AtomicLong();
@@ -403,6 +405,7 @@ public final class QueueCluster implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    invariants.close();
     fatalErrors.values().forEach(FatalErrors::assertNone);
   }
 }

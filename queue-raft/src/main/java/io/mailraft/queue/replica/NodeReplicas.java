@@ -219,10 +219,7 @@ public final class NodeReplicas implements AutoCloseable {
             hostSettings(settings, members, clock.forLogs()),
             members,
             specs,
-            // Otherwise gRPC closes streams of peers that send keep-alive pings every few seconds.
-            port ->
-                port.addService(service())
-                    .permitKeepAliveTime(PeerClient.KEEP_ALIVE.toSeconds() / 2, TimeUnit.SECONDS),
+            port -> port.addService(service()),
             parentTasks);
     host.onBroken(
         cause -> {

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.queue.raft.auth.RaftPortFilter;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,25 +38,5 @@ class AppendTest {
         assertThat(cluster.group("n1").applied().term()).isEqualTo(2000);
       }
     }
-  }
-
-  @Test
-  void commit_index_is_limited_to_the_last_entry_of_the_request() {
-    AppendEntriesRequestProto none =
-        AppendEntriesRequestProto.newBuilder().setLeaderCommit(7).build();
-    assertThat(RaftPortFilter.limitCommitIndex(none).getLeaderCommit()).isEqualTo(NONE);
-    AppendEntriesRequestProto two =
-        none.toBuilder()
-            .addEntries(LogEntryProto.newBuilder().setIndex(0))
-            .addEntries(LogEntryProto.newBuilder().setIndex(1))
-            .build();
-    assertThat(RaftPortFilter.limitCommitIndex(two).getLeaderCommit()).isEqualTo(1);
-    AppendEntriesRequestProto behind = two.toBuilder().setLeaderCommit(0).build();
-    assertThat(RaftPortFilter.limitCommitIndex(behind)).isEqualTo(behind);
-    AppendEntriesRequestProto after =
-        two.toBuilder()
-            .setPreviousLog(org.apache.ratis.proto.RaftProtos.TermIndexProto.getDefaultInstance())
-            .build();
-    assertThat(RaftPortFilter.limitCommitIndex(after)).isSameAs(after);
   }
 }

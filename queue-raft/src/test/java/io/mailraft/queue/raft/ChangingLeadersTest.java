@@ -39,7 +39,6 @@ class ChangingLeadersTest {
           "RaftServerImpl.appendTransaction",
           "RaftServerImpl.requestVote",
           "RaftServerImpl.startLeaderElection",
-          "GrpcServicesImpl.sendRequest",
           "LeaderState.placeholder");
 
   private final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
@@ -49,7 +48,8 @@ class ChangingLeadersTest {
   void i1_i8_no_replica_stalls_or_loses_an_acknowledged_record(@TempDir Path directory)
       throws Exception {
     POINTS.forEach(point -> CodeInjectionForTesting.put(point, (_, _, _) -> pauseSometimes()));
-    try (TestCluster cluster = TestCluster.of(directory, 3).startAll();
+    try (RatisHooks _ = new RatisHooks(RatisHooks.SEND, _ -> pauseSometimes());
+        TestCluster cluster = TestCluster.of(directory, 3).startAll();
         ExecutorService client = Executors.newVirtualThreadPerTaskExecutor()) {
       List<RaftGroupHandle> replicas = cluster.running().stream().map(cluster::group).toList();
       Future<?> load = client.submit(() -> propose(replicas));

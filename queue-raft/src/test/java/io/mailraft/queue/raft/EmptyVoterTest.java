@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.queue.raft.auth.RaftPortFilter;
 import java.nio.file.Path;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,19 +33,5 @@ class EmptyVoterTest {
       cluster.settle();
       assertThat(LedgerStateMachine.tokens(cluster.group("n3").view())).hasSize(6);
     }
-  }
-
-  @Test
-  void only_the_last_entry_of_an_empty_log_is_removed_from_a_vote() {
-    RequestVoteReplyProto bare = RequestVoteReplyProto.newBuilder().setTerm(7).build();
-    assertThat(RaftPortFilter.withoutEmptyLog(bare)).isSameAs(bare);
-    assertThat(RaftPortFilter.withoutEmptyLog(bare.toBuilder().setLastEntry(last(0, -1)).build()))
-        .isEqualTo(bare);
-    RequestVoteReplyProto some = bare.toBuilder().setLastEntry(last(1, 0)).build();
-    assertThat(RaftPortFilter.withoutEmptyLog(some)).isSameAs(some);
-  }
-
-  private static TermIndexProto last(long term, long index) {
-    return TermIndexProto.newBuilder().setTerm(term).setIndex(index).build();
   }
 }

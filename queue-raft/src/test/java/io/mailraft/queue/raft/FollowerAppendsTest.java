@@ -117,7 +117,6 @@ class FollowerAppendsTest {
     FreePorts.free(2).forEach(port -> peers.put("late-" + port, new HostPort("127.0.0.1", port)));
     Map<Thread, AppendEntriesRequestProto> requests = new ConcurrentHashMap<>();
     AtomicBoolean isAsked = new AtomicBoolean();
-    AtomicBoolean wasLocked = new AtomicBoolean();
     CompletableFuture<RequestVoteReplyProto> vote = new CompletableFuture<>();
     try (TestCluster cluster =
         new TestCluster(directory, "late-append", peers, 1L << 40, _ -> Optional.empty())
@@ -141,7 +140,6 @@ class FollowerAppendsTest {
                 && append != null
                 && append.getEntriesCount() > 0
                 && isAsked.compareAndSet(false, true)) {
-              wasLocked.set(Thread.holdsLock(replica));
               var _ =
                   vote.completeAsync(
                       () -> voteWithout(append, replica), Thread::startVirtualThread);
@@ -162,7 +160,6 @@ class FollowerAppendsTest {
               vote.get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS).getServerReply().getSuccess())
           .as("vote")
           .isFalse();
-      assertThat(wasLocked).as("no vote fits between the check and the append").isTrue();
     } finally {
       CodeInjectionForTesting.remove(RECEIVED);
       CodeInjectionForTesting.remove(PASSED);

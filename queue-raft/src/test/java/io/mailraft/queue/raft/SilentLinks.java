@@ -9,10 +9,12 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * TCP proxies between nodes, which can simulate a network failure. After {@link #cut}, the proxies
@@ -56,6 +58,24 @@ public final class SilentLinks implements AutoCloseable {
     connections.forEach(connection -> connection.silent = true);
   }
 
+  /** Returns the longest time since one of the open connections has carried data. */
+  public Duration longestSilence() {
+    long now = System.nanoTime();
+    return Duration.ofNanos(
+        connections.stream()
+            .filter(each -> !each.ended)
+            .mapToLong(each -> now - each.usedNanos)
+            .max()
+            .orElseThrow());
+  }
+
+  /** Silences the connections that have carried at least this many bytes. New ones work. */
+  public void silenceBusyConnections(long bytes) {
+    connections.stream()
+        .filter(each -> each.bytes.get() >= bytes)
+        .forEach(each -> each.silent = true);
+  }
+
   public void restore() {
     cut = false;
   }
@@ -93,6 +113,9 @@ public final class SilentLinks implements AutoCloseable {
   }
 
   private static final class Connection {
+    private final AtomicLong bytes = new AtomicLong();
+    private volatile long usedNanos = System.nanoTime();
+    private volatile boolean ended;
     private volatile boolean silent;
 
     void forward(Socket from, Socket target) {
@@ -101,6 +124,8 @@ public final class SilentLinks implements AutoCloseable {
         InputStream in = from.getInputStream();
         OutputStream out = target.getOutputStream();
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+          usedNanos = System.nanoTime();
+          bytes.addAndGet(read);
           if (!silent) {
             out.write(buffer, 0, read);
           }
@@ -113,6 +138,7 @@ public final class SilentLinks implements AutoCloseable {
 
     /** Closes a socket, unless this connection is silent. The other side would notice the close. */
     void closeUnlessSilent(Socket socket) {
+      ended = true;
       if (silent) {
         return;
       }

@@ -47,6 +47,7 @@ public final class TestCluster implements AutoCloseable {
   private final long snapshotLogBytes;
   private final Function<String, Optional<PeerCertificateFiles>> tls;
   private final Map<String, RaftHost> running = new LinkedHashMap<>();
+  private final RaftInvariants invariants = new RaftInvariants(_ -> true);
   private final Map<String, FatalErrors> fatalErrors = new ConcurrentHashMap<>();
   private final Map<String, LedgerStateMachine> stateMachines = new LinkedHashMap<>();
   private final Map<String, CurrentMembers> members = new LinkedHashMap<>();
@@ -96,13 +97,13 @@ public final class TestCluster implements AutoCloseable {
     return peers;
   }
 
-  TestCluster electionTimeout(Duration timeout) {
+  public TestCluster electionTimeout(Duration timeout) {
     electionTimeout = timeout;
     return this;
   }
 
   /** Adds an interceptor to the Raft ports of the nodes. */
-  TestCluster withInterceptor(ServerInterceptor interceptor) {
+  public TestCluster withInterceptor(ServerInterceptor interceptor) {
     services = server -> server.intercept(interceptor);
     return this;
   }
@@ -300,6 +301,7 @@ public final class TestCluster implements AutoCloseable {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       hosts.forEach(host -> threads.execute(host::close));
     }
+    invariants.close();
     fatalErrors.values().forEach(FatalErrors::assertNone);
   }
 }

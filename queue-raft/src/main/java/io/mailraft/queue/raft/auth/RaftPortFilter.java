@@ -1,15 +1,12 @@
 package io.mailraft.queue.raft.auth;
 
-import io.mailraft.queue.raft.ratis.CheckedCall;
 import io.mailraft.queue.raft.ratis.LogAppenders;
-import io.mailraft.queue.raft.ratis.LogVerifier;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
 import io.mailraft.queue.store.StoreException;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.conf.Parameters;
@@ -17,11 +14,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -39,8 +32,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 /**
  * TLS of the Raft port, and filters for requests that {@link PeerAuthentication} accepted.
  *
- * <p>Requests that append entries pass the group's {@link UnappliedBacklog} and {@link
- * #limitCommitIndex}. Replies to vote requests pass {@link #withoutEmptyLog}.
+ * <p>Requests that append entries pass the group's {@link UnappliedBacklog}.
  */
 public final class RaftPortFilter {
   /** Methods that a node rejects while it catches up. */
@@ -54,7 +46,6 @@ public final class RaftPortFilter {
    * @param authentication checks every call first
    * @param backlogs returns the backlog of the group with an id; empty if this node has no such
    *     group
-   * @param starting whether a group with this id is being opened
    * @param appenders gets the log appenders of this server
    * @param catchingUp whether this node must neither vote nor become a candidate
    */
@@ -63,7 +54,6 @@ public final class RaftPortFilter {
       UnaryOperator<NettyServerBuilder> services,
       PeerAuthentication authentication,
       Function<ByteString, Optional<UnappliedBacklog>> backlogs,
-      Predicate<ByteString> starting,
       LogAppenders appenders,
       boolean catchingUp) {
     Parameters parameters = new Parameters();
@@ -74,7 +64,7 @@ public final class RaftPortFilter {
             services
                 .apply(
                     forNewNodes(builder, tls, authentication)
-                        .intercept(new RequestFilter(backlogs, starting, catchingUp)))
+                        .intercept(new RequestFilter(backlogs, catchingUp)))
                 // gRPC calls the last interceptor first.
                 .intercept(authentication));
     tls.ifPresent(certificates -> GrpcConfigKeys.TLS.setConf(parameters, config(certificates)));
@@ -124,11 +114,9 @@ public final class RaftPortFilter {
     return tls.map(certificates -> GrpcUtil.buildSslContextForClient(config(certificates)));
   }
 
-  /** Rejects votes while this node catches up, and installs the filters of requests and replies. */
+  /** Rejects votes while this node catches up, and installs the filter of append requests. */
   private record RequestFilter(
-      Function<ByteString, Optional<UnappliedBacklog>> backlogs,
-      Predicate<ByteString> starting,
-      boolean catchingUp)
+      Function<ByteString, Optional<UnappliedBacklog>> backlogs, boolean catchingUp)
       implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -142,44 +130,12 @@ public final class RaftPortFilter {
             new Metadata());
         return new ServerCall.Listener<>() {};
       }
-      ServerCall.Listener<Q> listener =
-          next.startCall(method.equals("requestVote") ? new VoteReplyCall<>(call) : call, headers);
-      return switch (method) {
-        case "appendEntries" -> new AppendListener<>(listener, backlogs);
-        case "installSnapshot" -> new SnapshotListener<>(listener, call, starting);
-        default -> listener;
-      };
+      ServerCall.Listener<Q> listener = next.startCall(call, headers);
+      return method.equals("appendEntries") ? new AppendListener<>(listener, backlogs) : listener;
     }
   }
 
-  /**
-   * Rejects snapshots for a group that is being opened.
-   *
-   * <p>Ratis 3.3.0 rejects only append requests during that time. A snapshot makes it a follower
-   * twice, and the start fails with "previous != null".
-   */
-  private static final class SnapshotListener<Q> extends CheckedCall<Q> {
-    private final Predicate<ByteString> starting;
-
-    SnapshotListener(
-        ServerCall.Listener<Q> to, ServerCall<Q, ?> call, Predicate<ByteString> starting) {
-      super(to, call);
-      this.starting = starting;
-    }
-
-    @Override
-    protected Optional<Status> fault(Q request) {
-      return request instanceof InstallSnapshotRequestProto install
-              && starting.test(install.getServerRequest().getRaftGroupId().getId())
-          ? Optional.of(Status.UNAVAILABLE.withDescription("the group is being opened; try again"))
-          : Optional.empty();
-    }
-  }
-
-  /**
-   * Forwards append requests with {@link #limitCommitIndex} applied, as soon as there is room for
-   * their entries.
-   */
+  /** Forwards append requests as soon as there is room for their entries. */
   private static final class AppendListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Function<ByteString, Optional<UnappliedBacklog>> backlogs;
 
@@ -190,7 +146,6 @@ public final class RaftPortFilter {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // An append request stays an append request.
     public void onMessage(Q message) {
       if (!(message instanceof AppendEntriesRequestProto append)) {
         super.onMessage(message);
@@ -205,60 +160,7 @@ public final class RaftPortFilter {
           Thread.currentThread().interrupt();
         }
       }
-      super.onMessage((Q) limitCommitIndex(append));
+      super.onMessage(message);
     }
-  }
-
-  /**
-   * Limits the leader's commit index in a request to entries that the request contains or follows.
-   *
-   * <p>A follower may commit only entries that it knows to be the leader's: those up to the entry
-   * before the request, whose term it has compared, and those in the request (Raft, figure 2, rule
-   * 5 of AppendEntries). A heartbeat has no previous entry while entries are in progress. Ratis
-   * 3.3.0 treats such a request as if it followed entry 0. So a follower commits its own entry 0,
-   * from any leader, or one entry more than it has received. If that entry came from a leader
-   * without a majority, the replica is stuck permanently, or applies an entry that no majority
-   * agreed on.
-   */
-  public static AppendEntriesRequestProto limitCommitIndex(AppendEntriesRequestProto append) {
-    if (append.hasPreviousLog()) {
-      return append;
-    }
-    int entries = append.getEntriesCount();
-    long last =
-        entries == 0 ? RaftLog.INVALID_LOG_INDEX : append.getEntries(entries - 1).getIndex();
-    return append.toBuilder().setLeaderCommit(Math.min(append.getLeaderCommit(), last)).build();
-  }
-
-  /** Sends votes with {@link #withoutEmptyLog} applied. */
-  private static final class VoteReplyCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    VoteReplyCall(ServerCall<Q, A> to) {
-      super(to);
-    }
-
-    @Override
-    @SuppressWarnings("unchecked") // A vote stays a vote.
-    public void sendMessage(A message) {
-      super.sendMessage(
-          message instanceof RequestVoteReplyProto vote ? (A) withoutEmptyLog(vote) : message);
-    }
-  }
-
-  /**
-   * Removes the last log entry from a vote if the log of the voter is empty, so that the vote
-   * counts.
-   *
-   * <p>In Ratis 3.3.0, a candidate that has committed an entry ignores votes of nodes that report
-   * an empty log, because their disk may have been emptied. But the voter can also be a member that
-   * has not received an entry yet, because its group has just been opened. If the leader stops at
-   * that moment, the only node that could follow it is not elected until the old leader is back.
-   * Here, a node with an emptied disk does not vote at all ({@code StorageRegistration}, {@link
-   * LogVerifier}), so this vote is valid (Raft, 5.4.1). Ratis counts votes without a last log
-   * entry, because its earlier versions send none.
-   */
-  public static RequestVoteReplyProto withoutEmptyLog(RequestVoteReplyProto vote) {
-    return vote.hasLastEntry() && vote.getLastEntry().getTerm() == 0
-        ? vote.toBuilder().clearLastEntry().build()
-        : vote;
   }
 }

@@ -11,7 +11,6 @@ import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.raft.ratis.CacheEviction;
 import io.mailraft.queue.raft.ratis.PeerConnections;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
@@ -552,13 +551,12 @@ public final class GroupReplica
   }
 
   /**
-   * Rejects new proposals, fails the waiting ones, and ends the {@link CacheEviction}. Call this
-   * method before Ratis closes the group.
+   * Rejects new proposals, and fails the waiting ones. Call this method before Ratis closes the
+   * group.
    */
   public void prepareClose() {
     closing = true;
     proposer.close();
-    division().ifPresent(CacheEviction::stop);
   }
 
   @Override

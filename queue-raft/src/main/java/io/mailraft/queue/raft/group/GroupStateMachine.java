@@ -3,7 +3,6 @@ package io.mailraft.queue.raft.group;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.AppliedIndex;
 import io.mailraft.queue.raft.GroupSpec;
-import io.mailraft.queue.raft.ratis.CacheEviction;
 import io.mailraft.queue.raft.ratis.LogVerifier;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.raft.ratis.VoteFile;
@@ -261,9 +260,7 @@ public final class GroupStateMachine extends BaseStateMachine {
 
   private void closeReplica() {
     try {
-      RaftServer.Division replica = getServer().join().getDivision(getGroupId());
-      CacheEviction.stop(replica);
-      replica.close();
+      getServer().join().getDivision(getGroupId()).close();
     } catch (IOException e) {
       LOG.warn("cannot close the failed replica group={}", spec.name(), e);
     }

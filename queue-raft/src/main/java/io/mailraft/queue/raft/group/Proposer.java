@@ -168,8 +168,7 @@ final class Proposer implements AutoCloseable {
 
   /**
    * Fails the waiting records, because this node is no longer the leader. Raft completes the
-   * entries in progress, but later entries do not wait for them: Ratis 3.3.0 can lose its reply for
-   * an entry that is applied while the leader steps down.
+   * entries in progress.
    */
   void leadershipLost() {
     List<Proposal> refused = new ArrayList<>();
@@ -181,7 +180,6 @@ final class Proposer implements AutoCloseable {
       waitingBytes = 0;
       outcomes.clear();
       refused.forEach(proposal -> bytes -= proposal.bytes());
-      List.copyOf(inFlight).forEach(this::release);
     } finally {
       lock.unlock();
     }
@@ -400,17 +398,11 @@ final class Proposer implements AutoCloseable {
         done.whenComplete((_, failure) -> onSubmitted(entry, failure));
   }
 
-  /** Stops counting an entry as in progress. The caller holds the lock. */
-  private void release(ProposedEntry entry) {
-    if (inFlight.remove(entry)) {
-      entry.proposals().forEach(proposal -> bytes -= proposal.bytes());
-    }
-  }
-
   private void onSubmitted(ProposedEntry entry, @Nullable Throwable failure) {
     lock.lock();
     try {
-      release(entry);
+      inFlight.remove(entry);
+      entry.proposals().forEach(proposal -> bytes -= proposal.bytes());
       signalIfDue();
     } finally {
       lock.unlock();

@@ -35,7 +35,6 @@ import io.mailraft.queue.raft.ratis.LogAppenders;
 import io.mailraft.queue.raft.ratis.PeerConnections;
 import io.mailraft.queue.raft.ratis.RaftPortConnections;
 import io.mailraft.queue.raft.ratis.RatisProperties;
-import io.mailraft.queue.raft.ratis.RatisVersion;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
 import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.RocksMemory;
@@ -96,9 +95,6 @@ public final class RaftHost implements AutoCloseable {
 
   /** Interval at which a node without a leader asks whether it is still a member. */
   private static final Duration MEMBERSHIP_CHECK = Duration.ofSeconds(5);
-
-  /** Time after which a node that has left a group, but not the cluster, is restarted. */
-  private static final Duration REMOVAL_MAX = Duration.ofMinutes(1);
 
   /** Storage whose groups are open, and the connections that they use. */
   private record OpenStorage(StorageMembership membership, PeerConnections channels) {}
@@ -191,7 +187,6 @@ public final class RaftHost implements AutoCloseable {
     // A node that catches up gets the number of groups from the other nodes.
     this.connections = new RaftPortConnections(catchingUp ? GROUPS_MAX : groups.size());
     this.properties = RatisProperties.of(settings);
-    RatisVersion.check();
     SecretCredentials.register();
     if (catchingUp) {
       RatisProperties.disableElections(properties);
@@ -454,7 +449,7 @@ public final class RaftHost implements AutoCloseable {
         "raft-replica-upkeep",
         Duration.ofMinutes(1),
         () -> opened().forEach(GroupReplica::everyMinute));
-    maintenance.scheduleElectionTasks(raftServer, channels, settings, this::opened, catchingUp);
+    maintenance.scheduleElectionTasks(channels, settings, this::opened, catchingUp);
     storage = new OpenStorage(membership, channels);
   }
 
@@ -680,12 +675,6 @@ public final class RaftHost implements AutoCloseable {
                         .filter(replica -> replica.id().toByteString().equals(group))
                         .findFirst()
                         .map(GroupReplica::backlog),
-                group ->
-                    replicas.values().stream()
-                        .anyMatch(
-                            replica ->
-                                replica.id().toByteString().equals(group)
-                                    && replica.division().isEmpty()),
                 appenders,
                 catchingUp))
         .build();
@@ -721,35 +710,11 @@ public final class RaftHost implements AutoCloseable {
     replica.started(to);
   }
 
-  /**
-   * Called when Ratis has closed a group. It does so after an error, and when this node has left
-   * the group. In the second case the other groups may still need this node, until the cluster
-   * confirms that the node is removed.
-   */
+  /** Called when Ratis has closed a group by itself. */
   private void onClosed(GroupReplica replica) {
-    MemberList list = members.list();
-    if (list.isRemoved(settings.node())) {
-      // The confirmation can arrive before Ratis closes the last group.
-      onFailed(new RemovedNodeException(settings.node()));
-    } else if (list.names(Member.State.REMOVING).contains(settings.node())) {
-      LOG.info("node has left a group group={}", replica.name());
-      memberChanges.release();
-      // Ratis also closes a group if its leader fails during the change. Then this node must vote
-      // again, and Ratis cannot open the group again in the same process.
-      maintenance.after(
-          REMOVAL_MAX,
-          () ->
-              onFailed(
-                  new IllegalStateException(
-                      "the removal of this node is not complete; it must run until then, so start"
-                          + " it again")));
-    } else {
-      onFailed(
-          new IllegalStateException(
-              "group "
-                  + replica.name()
-                  + " was closed after an error; see the log for the reason"));
-    }
+    onFailed(
+        new IllegalStateException(
+            "group " + replica.name() + " was closed after an error; see the log for the reason"));
   }
 
   /**

@@ -4,26 +4,18 @@ import com.google.common.base.Stopwatch;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.raft.ratis.PeerConnections;
-import io.mailraft.queue.raft.ratis.StuckFollowerWorkaround;
-import io.mailraft.queue.raft.ratis.TransitionalVoter;
 import io.mailraft.queue.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 
 /** Periodic tasks of a host while its groups are open, on one thread. */
 final class RaftMaintenance implements AutoCloseable {
-  /**
-   * Number of election timeouts without a message after which any follower must have started an
-   * election, and a connection is considered dead.
-   */
+  /** Number of election timeouts without a message after which a connection is considered dead. */
   private static final int SILENT_TIMEOUTS = 10;
 
   private final PeriodicTasks tasks;
-  private volatile boolean closed;
 
   RaftMaintenance(PeriodicTasks parent) {
     // A platform thread, because elections must also work while virtual threads are stalled.
@@ -35,18 +27,6 @@ final class RaftMaintenance implements AutoCloseable {
     tasks.every(name, period, period, task);
   }
 
-  /** Runs a task once, after a delay. Does nothing after {@link #close}. */
-  void after(Duration delay, Runnable task) {
-    CompletableFuture.delayedExecutor(
-            delay.toNanos(), TimeUnit.NANOSECONDS, Thread::startVirtualThread)
-        .execute(
-            () -> {
-              if (!closed) {
-                task.run();
-              }
-            });
-  }
-
   /**
    * Schedules the tasks that make sure that a group without a leader can elect one.
    *
@@ -54,7 +34,6 @@ final class RaftMaintenance implements AutoCloseable {
    * @param catchingUp whether this node neither votes nor stands for election
    */
   void scheduleElectionTasks(
-      RaftServer server,
       PeerConnections channels,
       RaftHostSettings settings,
       Supplier<Collection<GroupReplica>> replicas,
@@ -89,17 +68,6 @@ final class RaftMaintenance implements AutoCloseable {
                     .toList(),
                 withoutLeader.elapsed().compareTo(silence) >= 0,
                 silence));
-    schedule(
-        "raft-stuck-followers",
-        settings.electionTimeout(),
-        () ->
-            replicas.get().stream()
-                .flatMap(replica -> replica.division().stream())
-                .forEach(
-                    division -> {
-                      StuckFollowerWorkaround.resetIfStuck(server, division, silence);
-                      TransitionalVoter.start(division);
-                    }));
   }
 
   private static boolean isVoterWithoutLeader(RaftServer.Division replica) {
@@ -109,7 +77,6 @@ final class RaftMaintenance implements AutoCloseable {
 
   @Override
   public void close() {
-    closed = true;
     tasks.stop();
   }
 }

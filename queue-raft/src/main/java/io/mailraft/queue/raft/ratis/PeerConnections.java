@@ -3,11 +3,7 @@ package io.mailraft.queue.raft.ratis;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
-import java.io.Closeable;
 import java.io.IOException;
-import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Collection;
@@ -17,14 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerRpc;
-import org.apache.ratis.server.RaftServerRpcWithProxy;
-import org.apache.ratis.util.PeerProxyMap;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,44 +36,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerConnections {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
-  private static final String CHANNEL = "org.apache.ratis.grpc.server.GrpcServerProtocolClient";
 
-  private final RaftServerRpcWithProxy<?, ?> rpc;
+  private final GrpcServicesImpl rpc;
   private final RaftPeerId self;
   private final CurrentMembers members;
-  private final Method resetBackoff;
-
-  /** Map of the connections. Ratis has no method that changes the address of a node. */
-  private final Field proxies;
-
-  /** Lock under which Ratis replaces a connection. */
-  private final Field resetLock;
 
   /** Address that Ratis uses for each node. */
   private final Map<String, HostPort> addresses = new ConcurrentHashMap<>();
 
-  /**
-   * @throws IOException if the channels inside Ratis are not those of version 3.3.0
-   */
-  public PeerConnections(RaftServer server, CurrentMembers members) throws IOException {
-    RaftServerRpc serverRpc = server.getServerRpc();
-    if (!(serverRpc instanceof RaftServerRpcWithProxy<?, ?> proxyRpc)) {
-      throw unsupported(null);
-    }
-    this.rpc = proxyRpc;
+  public PeerConnections(RaftServer server, CurrentMembers members) {
+    this.rpc = (GrpcServicesImpl) server.getServerRpc();
     this.self = server.getId();
     this.members = members;
-    try {
-      // The class of the channels is not public, and there is no other access to their settings.
-      this.resetBackoff = Class.forName(CHANNEL).getMethod("resetConnectBackoff");
-      resetBackoff.setAccessible(true);
-      this.proxies = PeerProxyMap.class.getDeclaredField("peers");
-      proxies.setAccessible(true);
-      this.resetLock = PeerProxyMap.class.getDeclaredField("resetLock");
-      resetLock.setAccessible(true);
-    } catch (ReflectiveOperationException e) {
-      throw unsupported(e);
-    }
   }
 
   private List<RaftPeerId> others() {
@@ -104,10 +71,11 @@ public final class PeerConnections {
   }
 
   /**
-   * Connects to the new address of a member, if the member has moved. A member moves only when it
-   * is restarted, so its silence can have another cause. A joining node never had the old address.
+   * Uses the new address of a member for later connections, if the member has moved. A member moves
+   * only when it is restarted, so its silence can have another cause. A joining node never had the
+   * old address.
    */
-  private boolean changeAddress(RaftPeerId node, Duration timeout) {
+  private void changeAddress(RaftPeerId node, Duration timeout) {
     Optional<Member> moved =
         members
             .list()
@@ -117,25 +85,11 @@ public final class PeerConnections {
                 member ->
                     member.state() == Member.State.JOINING
                         || isListening(member.address(), timeout));
-    if (moved.isEmpty()) {
-      return false;
-    }
-    try {
-      Closeable old;
-      synchronized (resetLock.get(rpc.getProxies())) {
-        old = rpc.getProxies().getProxy(node);
-        ((Map<?, ?>) proxies.get(rpc.getProxies())).remove(node);
-        rpc.getProxies().addRaftPeers(peers(List.of(moved.get())));
-        addresses.put(node.toString(), moved.get().address());
-      }
+    if (moved.isPresent()) {
+      rpc.setAddress(peers(List.of(moved.get())).getFirst());
+      addresses.put(node.toString(), moved.get().address());
       LOG.info("address of a node changed node={} address={}", node, moved.get().address());
-      old.close();
-    } catch (IOException e) {
-      LOG.debug("connection to the old address is closed node={}", node, e);
-    } catch (IllegalAccessException e) {
-      throw new IllegalStateException(e);
     }
-    return true;
   }
 
   private static boolean isListening(HostPort address, Duration timeout) {
@@ -164,11 +118,9 @@ public final class PeerConnections {
   public void connect() {
     for (RaftPeerId node : others()) {
       try {
-        resetBackoff.invoke(rpc.getProxies().getProxy(node));
-      } catch (IOException | InvocationTargetException e) {
+        rpc.connectNow(node);
+      } catch (IOException e) {
         LOG.debug("channel is closed node={}", node, e);
-      } catch (IllegalAccessException e) {
-        throw new IllegalStateException(e);
       }
     }
   }
@@ -210,19 +162,12 @@ public final class PeerConnections {
     for (RaftPeerId node : silent) {
       LOG.debug(
           "no message from a node, opening a new connection node={} silence={}", node, silence);
-      // Closing a connection takes seconds if the peer does not respond.
+      // The test of a new address can take seconds.
       Thread.startVirtualThread(
           () -> {
-            if (!changeAddress(node, silence.dividedBy(2))) {
-              rpc.getProxies().resetProxy(node);
-            }
+            changeAddress(node, silence.dividedBy(2));
+            rpc.getProxies().resetProxy(node);
           });
     }
-  }
-
-  private static IOException unsupported(@Nullable Exception cause) {
-    return new IOException(
-        "this version of Ratis is not supported: its connections differ from those of 3.3.0",
-        cause);
   }
 }

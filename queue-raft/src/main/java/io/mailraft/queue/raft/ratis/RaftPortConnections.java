@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -61,6 +62,9 @@ public final class RaftPortConnections implements AutoCloseable {
    */
   private static final int GROUPS_MIN = 17;
 
+  /** Half of the interval at which nodes send pings. */
+  private static final int PING_SECONDS_MIN = 5;
+
   private final int callsMax;
   private final EventLoopGroup acceptor;
   private final EventLoopGroup workers;
@@ -103,6 +107,9 @@ public final class RaftPortConnections implements AutoCloseable {
   /** Sets the listening socket of a server. */
   public NettyServerBuilder configure(NettyServerBuilder server) {
     return server
+        // Otherwise gRPC closes the connections of nodes because of their keep-alive pings.
+        .permitKeepAliveTime(PING_SECONDS_MIN, TimeUnit.SECONDS)
+        .permitKeepAliveWithoutCalls(true)
         .maxConcurrentCallsPerConnection(callsMax)
         .bossEventLoopGroup(acceptor)
         .workerEventLoopGroup(workers)

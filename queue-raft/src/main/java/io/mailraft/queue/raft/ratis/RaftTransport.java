@@ -9,7 +9,6 @@ import java.util.Iterator;
 import java.util.List;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
@@ -39,11 +38,6 @@ public final class RaftTransport implements RpcType {
   public RpcFactory newFactory(Parameters parameters) {
     LogAppenders appenders = parameters.get(LogAppenders.PARAMETER, LogAppenders.class);
     return new GrpcFactory(parameters) {
-      @Override
-      public GrpcServices newRaftServerRpc(RaftServer server) {
-        return super.newRaftServerRpc(FollowerAppends.corrected(server));
-      }
-
       @Override
       public LogAppender newLogAppender(
           RaftServer.Division server, LeaderState state, FollowerInfo follower) {

@@ -9,15 +9,14 @@ import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.SmallFile;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.jspecify.annotations.Nullable;
@@ -65,8 +64,7 @@ public final class VoteFile implements RaftStorageMetadataFile {
    * because Ratis reads the term after that.
    *
    * @param onFailure called if the vote cannot be written; the replica must stop
-   * @throws IOException if the file cannot be read or written, or the internals of Ratis are not
-   *     those of version 3.3.0
+   * @throws IOException if the file cannot be read or written
    * @throws CorruptStoreException if the file is damaged
    */
   public static void install(RaftStorage storage, Consumer<Throwable> onFailure)
@@ -78,11 +76,7 @@ public final class VoteFile implements RaftStorageMetadataFile {
     voteFile.write(voteFile.current);
     DurableFiles.sync(root);
     DurableFiles.sync(parent(root));
-    metadataReference(storage).set(voteFile);
-    if (storage.getMetadataFile() != voteFile) {
-      throw new IOException(
-          "this version of Ratis is not supported: it reads its vote in another way than 3.3.0");
-    }
+    ((RaftStorageImpl) storage).setMetadataFile(voteFile);
   }
 
   /** Reads the file, or starts at term 0 if there is none. */
@@ -166,34 +160,5 @@ public final class VoteFile implements RaftStorageMetadataFile {
       throw new IllegalArgumentException(of + " has no parent");
     }
     return parent;
-  }
-
-  /**
-   * Returns the reference in which Ratis keeps its metadata object: {@code
-   * RaftStorageImpl.metaFile.ref}.
-   */
-  private static AtomicReference<RaftStorageMetadataFile> metadataReference(RaftStorage storage)
-      throws IOException {
-    try {
-      Object holder = valueOf(storage, "metaFile");
-      @SuppressWarnings("unchecked") // Read back by getMetadataFile(), which install() tries.
-      AtomicReference<RaftStorageMetadataFile> metadataReference =
-          (AtomicReference<RaftStorageMetadataFile>) valueOf(holder, "ref");
-      return metadataReference;
-    } catch (ReflectiveOperationException | ClassCastException e) {
-      throw new IOException(
-          "this version of Ratis is not supported: it stores its vote in another way than 3.3.0",
-          e);
-    }
-  }
-
-  private static Object valueOf(Object of, String name) throws ReflectiveOperationException {
-    Field field = of.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    Object value = field.get(of);
-    if (value == null) {
-      throw new NoSuchFieldException(name + " is null");
-    }
-    return value;
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.testkit.FreePorts;
@@ -16,12 +17,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -31,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link FollowerAppends} on a node whose peers are down. The test sends the requests. */
+/** Patches of Ratis, on a node whose peers are down. The test sends the requests. */
 @InTier(Tier.CLUSTER)
 class CraftedAppendsTest {
   private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
@@ -44,7 +50,7 @@ class CraftedAppendsTest {
   private final CompletableFuture<Boolean> disk = new CompletableFuture<>();
   private TestCluster cluster;
   private RaftServer.Division replica;
-  private RaftServer corrected;
+  private RaftServer server;
 
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
@@ -63,9 +69,13 @@ class CraftedAppendsTest {
                 1L << 40,
                 _ -> Optional.empty())
             .asMembers();
+    open();
+  }
+
+  private void open() throws IOException {
     cluster.start(FOLLOWER);
     replica = ((GroupReplica) cluster.group(FOLLOWER)).division().orElseThrow();
-    corrected = FollowerAppends.corrected(replica.getRaftServer());
+    server = replica.getRaftServer();
   }
 
   @AfterEach
@@ -107,24 +117,100 @@ class CraftedAppendsTest {
   @Test
   void i1_an_entry_that_is_only_in_memory_is_not_acknowledged() throws IOException {
     AppendEntriesRequestProto request = firstEntry(1, List.of(FOLLOWER, LEADER, "third"));
-    // No request is known to be in progress then, as after a failed write.
-    var first = replica.getRaftServer().appendEntriesAsync(request);
+    var first = server.appendEntriesAsync(request);
 
-    assertThatThrownBy(() -> corrected.appendEntriesAsync(request).join())
-        .hasMessageContaining("entry 0 is not on disk");
+    var repeated = server.appendEntriesAsync(request);
 
+    assertThatThrownBy(() -> repeated.get(500, TimeUnit.MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
     disk.complete(true);
     assertThat(first.join().getResult()).isEqualTo(AppendResult.SUCCESS);
-    assertThat(corrected.appendEntriesAsync(request).join().getResult())
-        .isEqualTo(AppendResult.SUCCESS);
+    assertThat(repeated.join().getResult()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void i14_a_member_that_this_node_does_not_know_yet_gets_its_vote() throws IOException {
+    disk.complete(true);
+    AppendEntriesRequestProto append = firstEntry(1, List.of(FOLLOWER, LEADER));
+    var _ = server.appendEntries(append);
+
+    assertThat(votesForThird(append, 0)).as("with the same log, it is no member").isFalse();
+    assertThat(votesForThird(append, 1)).isTrue();
+  }
+
+  @Test
+  void i14_a_node_votes_before_its_log_names_it_as_a_member() throws IOException {
+    disk.complete(true);
+    AppendEntriesRequestProto append = firstEntry(1, List.of(LEADER, "third"));
+    var _ = server.appendEntries(append);
+    cluster.stop(FOLLOWER);
+    open();
+
+    assertThat(votesForThird(append, 1)).isTrue();
+  }
+
+  private boolean votesForThird(AppendEntriesRequestProto known, long lastIndex)
+      throws IOException {
+    return server
+        .requestVote(
+            RequestVoteRequestProto.newBuilder()
+                .setServerRequest(
+                    known.getServerRequest().toBuilder()
+                        .setRequestorId(ByteString.copyFromUtf8("third")))
+                .setCandidateTerm(2)
+                .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(1).setIndex(lastIndex))
+                .build())
+        .getServerReply()
+        .getSuccess();
+  }
+
+  @Test
+  void i14_a_removal_ends_if_only_the_leaving_node_has_its_entry() throws IOException {
+    disk.complete(true);
+    AppendEntriesRequestProto.Builder joint = firstEntry(1, List.of(LEADER)).toBuilder();
+    joint
+        .getEntriesBuilder(0)
+        .getConfigurationEntryBuilder()
+        .addAllOldPeers(
+            firstEntry(1, List.of(FOLLOWER, LEADER))
+                .getEntries(0)
+                .getConfigurationEntry()
+                .getPeersList());
+    var _ = server.appendEntries(joint.build());
+
+    cluster.start(LEADER);
+
+    RaftGroupHandle remaining = cluster.group(LEADER);
+    TestCluster.await(
+        "removal", () -> remaining.leading() && remaining.members().orElseThrow().committed());
+    assertThat(remaining.members().orElseThrow().nodes()).containsExactly(LEADER);
+  }
+
+  @Test
+  void i1_a_snapshot_chunk_of_a_deposed_leader_does_not_change_the_members() throws IOException {
+    disk.complete(true);
+    var _ = server.appendEntries(firstEntry(2, List.of(FOLLOWER, LEADER, "third")));
+    AppendEntriesRequestProto old = firstEntry(1, List.of(FOLLOWER, LEADER));
+
+    var _ =
+        server.installSnapshot(
+            InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(old.getServerRequest())
+                .setLeaderTerm(1)
+                .setSnapshotChunk(
+                    InstallSnapshotRequestProto.SnapshotChunkProto.getDefaultInstance())
+                .setLastRaftConfigurationLogEntryProto(old.getEntries(0))
+                .build());
+
+    assertThat(cluster.group(FOLLOWER).members().orElseThrow().nodes()).hasSize(3);
   }
 
   @Test
   void i1_the_members_of_a_request_that_replaces_entries_are_used() throws IOException {
     disk.complete(true);
-    var _ = corrected.appendEntriesAsync(firstEntry(1, List.of(FOLLOWER, LEADER, "third"))).join();
+    var _ = server.appendEntriesAsync(firstEntry(1, List.of(FOLLOWER, LEADER, "third"))).join();
 
-    var _ = corrected.appendEntriesAsync(firstEntry(2, List.of(FOLLOWER, LEADER))).join();
+    var _ = server.appendEntriesAsync(firstEntry(2, List.of(FOLLOWER, LEADER))).join();
 
     assertThat(cluster.group(FOLLOWER).members().orElseThrow().nodes())
         .containsExactlyInAnyOrder(FOLLOWER, LEADER);

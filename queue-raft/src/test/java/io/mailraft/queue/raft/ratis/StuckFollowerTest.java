@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Test of a follower whose leader, simulated by the test, fails during a snapshot transfer. */
 @InTier(Tier.CLUSTER)
-class StuckFollowerWorkaroundTest {
+class StuckFollowerTest {
   @TempDir Path directory;
 
   @Test
