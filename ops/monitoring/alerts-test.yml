@@ -112,7 +112,7 @@ tests:
       - { series: 'mailraft_domain_checks_failed{instance="n1"}', values: '2x90' }
       - { series: 'mailraft_webhook_lag_seconds{webhook="shop"}', values: '3600x90' }
       - { series: 'mailraft_hook_calls_seconds_count{hook="spam", result="error"}', values: '0+1x90' }
-      - { series: 'mailraft_raft_apply_lag_entries{group="shard-0", instance="n3"}', values: '5000x90' }
+      - { series: 'mailraft_raft_stall_seconds{group="shard-0", instance="n3"}', values: '5000x90' }
       - { series: 'mailraft_raft_commit_seconds_bucket{group="shard-0", le="1"}', values: '0x90' }
       - { series: 'mailraft_raft_commit_seconds_bucket{group="shard-0", le="5"}', values: '0+60x90' }
       - { series: 'mailraft_raft_commit_seconds_bucket{group="shard-0", le="+Inf"}', values: '0+60x90' }
@@ -124,6 +124,6 @@ tests:
           - { labels: '{alertname="MailraftDiskNearlyFull"}', value: 1 }
           - { labels: '{alertname="MailraftDomainCheckFailed"}', value: 1 }
           - { labels: '{alertname="MailraftHookFailing"}', value: 1 }
-          - { labels: '{alertname="MailraftReplicaBehind"}', value: 1 }
+          - { labels: '{alertname="MailraftGroupStalled"}', value: 1 }
           - { labels: '{alertname="MailraftWebhookDelayed"}', value: 1 }
           - { labels: '{alertname="MailraftZoneUnserved"}', value: 1 }

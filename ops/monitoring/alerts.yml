@@ -170,15 +170,15 @@ groups:
           remedy: Run "mailraft why" for the held messages, correct the cause, and release or cancel them.
           runbook: docs/operate/alerts/poison-message.md
 
-      - alert: MailraftReplicaBehind
-        expr: mailraft_raft_apply_lag_entries > 1000
-        for: 5m
+      - alert: MailraftGroupStalled
+        expr: mailraft_raft_stall_seconds > 10
+        for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value }} entries behind in {{ $labels.group }}"
-          description: The node applies the log too slowly. It is not ready meanwhile, and its loss would not matter, but that of another node would.
-          remedy: Compare its disk and CPU with those of the other nodes.
-          runbook: docs/operate/alerts/replica-behind.md
+          summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for {{ $labels.group }}"
+          description: The node cannot store mail in this group, or its replica is behind the leader. New connections have not helped.
+          remedy: "\"mailraft status\" shows what waits. Check the disk of the node, and the network between the nodes."
+          runbook: docs/operate/alerts/group-stalled.md
 
       - alert: MailraftCommitsSlow
         expr: histogram_quantile(0.99, sum by (group, le) (rate(mailraft_raft_commit_seconds_bucket[5m]))) > 1

@@ -295,6 +295,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     OutcomeReporter reporter =
         new OutcomeReporter("outcomes-" + shard.number(), client, journal, receiver::onConfirmed);
     reporters.add(reporter);
+    replicas.progress().watchClaims(shard.number(), receiver);
     claimReceivers.add(receiver);
     return reporter;
   }
@@ -1002,7 +1003,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         .availability()
         .notReadyReason(replicas.shardsForMail().size())
         .or(health()::unreachableLeader)
-        .or(health()::laggingReplica);
+        .or(replicas.progress()::notReadyReason);
   }
 
   /**

@@ -22,8 +22,6 @@ public final class FakeGroup implements RaftGroupHandle {
 
   private final LongFunction<CompletableFuture<AppliedPosition>> applied;
   private final RecordFilter gate;
-  private volatile AppliedPosition position = AppliedPosition.START;
-  private volatile long committedIndex = AppliedPosition.START.index();
 
   public FakeGroup() {
     this((record, level) -> record);
@@ -43,12 +41,6 @@ public final class FakeGroup implements RaftGroupHandle {
   public FakeGroup(LongFunction<CompletableFuture<AppliedPosition>> applied) {
     this.applied = applied;
     this.gate = (record, level) -> record;
-  }
-
-  /** Sets the indexes that the replica has applied and knows to be committed. */
-  public void setProgress(long appliedIndex, long committed) {
-    committedIndex = committed;
-    position = new AppliedPosition(1, appliedIndex, 0);
   }
 
   @Override
@@ -88,12 +80,12 @@ public final class FakeGroup implements RaftGroupHandle {
 
   @Override
   public AppliedPosition applied() {
-    return position;
+    return AppliedPosition.START;
   }
 
   @Override
   public long committedIndex() {
-    return committedIndex;
+    return AppliedPosition.START.index();
   }
 
   @Override

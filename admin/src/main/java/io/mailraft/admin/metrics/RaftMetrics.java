@@ -53,6 +53,13 @@ final class RaftMetrics {
             });
     Map<String, Timer> commits = new ConcurrentHashMap<>();
     health.onGroup(name -> commits.put(name, register(name, clock)));
+    health.onGroup(
+        name ->
+            Gauge.builder("mailraft.raft.stall", () -> health.stallAge(name).toMillis() / 1000.0)
+                .description("Time for which work of this node has waited for the group")
+                .baseUnit("seconds")
+                .tag(GROUP, name)
+                .register(registry));
     health.onCommitted(
         (group, nanos) -> {
           Timer commit = commits.get(group);

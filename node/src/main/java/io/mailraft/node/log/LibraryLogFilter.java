@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Filter for events of libraries that the node reports itself in one line, or that are no problem.
  * While a node is down, Apache Ratis and gRPC would fill the log with failed requests and stack
- * traces. {@link MembershipLog} and {@link AcceptanceLog} report the same.
+ * traces. {@link MembershipLog} and {@link AcceptanceLog} report the same, and {@link
+ * RatisWarnings} logs a part of these events.
  */
 final class LibraryLogFilter extends Filter<ILoggingEvent> {
   private static final String RATIS = "org.apache.ratis.";
@@ -70,6 +71,11 @@ final class LibraryLogFilter extends Filter<ILoggingEvent> {
   @Override
   public FilterReply decide(ILoggingEvent event) {
     return isRedundant(event) ? FilterReply.DENY : FilterReply.NEUTRAL;
+  }
+
+  /** Returns whether an event is one of Ratis that this filter removes. */
+  static boolean isLimited(ILoggingEvent event) {
+    return event.getLoggerName().startsWith(RATIS) && isRedundant(event);
   }
 
   private static boolean isRedundant(ILoggingEvent event) {

@@ -64,6 +64,11 @@ public final class LoggingSetup implements AutoCloseable {
     others.start();
     root.detachAndStopAllAppenders();
     root.addAppender(others);
+    RatisWarnings warnings =
+        new RatisWarnings(context.getLogger(RatisWarnings.class), System::nanoTime);
+    warnings.setContext(context);
+    warnings.start();
+    root.addAppender(warnings);
     root.setLevel(Level.toLevel(config.level().name()));
     return new LoggingSetup(messages(config, context, stderr), Optional.of(others));
   }

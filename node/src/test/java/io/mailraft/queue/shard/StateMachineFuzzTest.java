@@ -82,7 +82,8 @@ class StateMachineFuzzTest {
           KindCase.EXPIRE,
           KindCase.EXPIRY_CHECK,
           KindCase.DELAY_CHECK,
-          KindCase.CHECKSUM);
+          KindCase.CHECKSUM,
+          KindCase.PROBE);
 
   /** All kinds of a shard. Those that move a delivery through its states occur more often. */
   private static final List<KindCase> SHARD =

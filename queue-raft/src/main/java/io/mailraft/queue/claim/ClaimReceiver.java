@@ -14,16 +14,21 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.replica.LeaderClient;
+import io.mailraft.queue.replica.ProgressWatch;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
 import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,7 +49,8 @@ import org.slf4j.LoggerFactory;
  * Each subscription has a generation number. Claims that arrive on an older subscription are
  * dropped, because the leader has already returned them to the queue.
  */
-public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoCloseable {
+public final class ClaimReceiver
+    implements RaftGroupHandle.Listener, ProgressWatch.ClaimIntake, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClaimReceiver.class);
   private static final long RETRY_MILLIS = 100;
   private static final long UPDATE_DELAY_MILLIS = 5;
@@ -78,12 +84,11 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
   private Optional<NodeLease.Lease> lease = Optional.empty();
   private Optional<PeerService.ClaimSubscription> subscription = Optional.empty();
 
-  /**
-   * Index that the replica must apply before the first subscription. Guarded by {@link
-   * #subscriptionLock}.
-   */
-  private long startIndex = Long.MAX_VALUE;
+  /** Claims that were neither passed to the consumer nor returned. */
+  private final Set<ClaimDeliveries> unread = Collections.newSetFromMap(new IdentityHashMap<>());
 
+  private volatile OptionalLong reading = OptionalLong.empty();
+  private boolean paused;
   private long generation;
   private boolean closed;
 
@@ -129,6 +134,31 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
       Integer before = wanted.put(zone, claims);
       wantedChanged |= before == null || before != claims;
     }
+    scheduleUpdate();
+  }
+
+  private Map<String, Integer> demand() {
+    return paused ? Map.of() : Map.copyOf(wanted);
+  }
+
+  @Override
+  public OptionalLong reading() {
+    return reading;
+  }
+
+  @Override
+  public void setPaused(boolean next) {
+    List<ClaimDeliveries> returned;
+    synchronized (this) {
+      if (paused == next) {
+        return;
+      }
+      paused = next;
+      wantedChanged = true;
+      returned = List.copyOf(unread);
+      unread.clear();
+    }
+    returned.forEach(this::giveBack);
     scheduleUpdate();
   }
 
@@ -181,7 +211,7 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
         if (subscription.isEmpty() || (!wantedChanged && changes.isEmpty())) {
           return;
         }
-        now = Map.copyOf(wanted);
+        now = demand();
         changed = List.copyOf(changes.values());
         changes.clear();
         wantedChanged = false;
@@ -242,7 +272,7 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
         request = request(lease.get());
       }
       Optional<PeerService> leader = client.leaderPeer();
-      if (leader.isEmpty() || isReplaying()) {
+      if (leader.isEmpty()) {
         retry(ownGeneration);
         return;
       }
@@ -267,27 +297,12 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
     }
   }
 
-  /**
-   * Returns whether the replica still applies the log that it had when this node could first
-   * subscribe. Claims would wait for the end of that, although other nodes could deliver them at
-   * once.
-   */
-  private boolean isReplaying() {
-    RaftGroupHandle group = client.group();
-    if (group.isRemote()) {
-      return false;
-    }
-    // The index never grows, so that a busy replica subscribes too.
-    startIndex = Math.min(startIndex, group.committedIndex());
-    return group.applied().index() < startIndex;
-  }
-
   private Attach request(NodeLease.Lease lease) {
     Attach.Builder builder =
         Attach.newBuilder()
             .setNode(lease.node())
             .setEpoch(lease.epoch())
-            .putAllWanted(wanted)
+            .putAllWanted(demand())
             .addAllLimits(limits.values());
     changes.clear();
     wantedChanged = false;
@@ -364,12 +379,25 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
     };
   }
 
-  private synchronized boolean accept(long ownGeneration, ClaimDeliveries claims) {
-    if (closed || ownGeneration != generation) {
-      return false;
+  private boolean accept(long ownGeneration, ClaimDeliveries claims) {
+    synchronized (this) {
+      if (closed || ownGeneration != generation) {
+        return false;
+      }
+      if (!paused) {
+        hold(claims);
+        unread.add(claims);
+        return true;
+      }
     }
-    hold(claims);
-    return true;
+    retry(ownGeneration); // The claims were sent before the pause. The next subscription returns
+    // them.
+    return false;
+  }
+
+  /** Returns false if a pause has returned the claims, so that they must not be delivered (I4). */
+  private synchronized boolean markRead(ClaimDeliveries claims) {
+    return unread.remove(claims);
   }
 
   synchronized void hold(ClaimDeliveries claims) {
@@ -383,6 +411,7 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
    * again, which makes the leader return them to the queue.
    */
   private void deliver(ClaimDeliveries claims, long index) {
+    reading = OptionalLong.of(index);
     try {
       read(claims, index);
     } catch (ReplicaUnavailableException e) {
@@ -400,12 +429,15 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
           claims.getDeliveriesCount(),
           e);
       giveBack(claims);
+    } finally {
+      reading = OptionalLong.empty();
     }
   }
 
   private void giveBack(ClaimDeliveries claims) {
     long current;
     synchronized (this) {
+      unread.remove(claims);
       claims.getDeliveriesList().forEach(ref -> forget(ref, claims.getEpoch()));
       current = generation;
     }
@@ -452,7 +484,9 @@ public final class ClaimReceiver implements RaftGroupHandle.Listener, AutoClosea
         forget(ref, claims.getEpoch());
       }
     }
-    consumer.accept(ready);
+    if (markRead(claims)) {
+      consumer.accept(ready);
+    }
   }
 
   private static DeliveryId deliveryId(DeliveryRef ref) {

@@ -341,7 +341,7 @@ public final class ControlStateMachine implements ReplicatedState {
         }
         yield result;
       }
-      case CHECKSUM -> new ApplyResult.Accepted(at.index(), 0);
+      case CHECKSUM, PROBE -> new ApplyResult.Accepted(at.index(), 0);
       case RAISE_LEVEL -> raise(record.getRaiseLevel(), at);
       case STORE_MESSAGE,
           STORE_CHUNK,

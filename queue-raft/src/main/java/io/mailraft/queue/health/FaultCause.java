@@ -32,6 +32,15 @@ public enum FaultCause {
   STORAGE_FAILED(
       "repair the disk or free space on it, and start the node; if data is damaged, its log names the command that repairs it",
       TransferredWork.ALL_WORK),
+  NO_COMMITS(
+      "check the disks of all nodes, and that large packets pass between their Raft ports",
+      TransferredWork.LEADERSHIP),
+  REPLICA_BEHIND(
+      "wait if the node catches up after an outage; otherwise check its disk, and the network from the leader",
+      TransferredWork.LEADERSHIP),
+  REPLICAS_DIFFER(
+      "run \"mailraft verify-state\", and then \"mailraft node rejoin\" on the node that differs from the others",
+      TransferredWork.LEADERSHIP),
   WRONG_CLOCK(
       "synchronize the clock of that machine, for example with timedatectl set-ntp true",
       TransferredWork.NOTHING);

@@ -3,6 +3,7 @@ package io.mailraft.queue.health;
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.HealthReport;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -117,6 +118,13 @@ public final class HealthReports {
   /** Returns the report of a node; empty if the node has not answered recently. */
   public Optional<HealthReport> of(String node) {
     return timed(node).map(TimedReport::report);
+  }
+
+  /** Returns the reports of the nodes that have answered recently. */
+  public Map<String, HealthReport> all() {
+    Map<String, HealthReport> recent = new HashMap<>();
+    reports.keySet().forEach(node -> of(node).ifPresent(report -> recent.put(node, report)));
+    return recent;
   }
 
   /** Returns the same as {@link #of}, with the time of the report. */

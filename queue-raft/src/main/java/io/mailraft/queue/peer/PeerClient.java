@@ -267,6 +267,19 @@ public final class PeerClient implements PeerService, AutoCloseable {
     }
   }
 
+  /** Replaces an established connection. Its open calls fail. */
+  public void reconnect() {
+    List<Stream> old;
+    synchronized (this) {
+      if (!isConnected()) {
+        return;
+      }
+      channel.enterIdle();
+      old = List.copyOf(current.values());
+    }
+    old.forEach(stream -> stream.end(new PeerException("no answer from node " + peer)));
+  }
+
   /** Returns the address that this client connects to. */
   public HostPort address() {
     return address;

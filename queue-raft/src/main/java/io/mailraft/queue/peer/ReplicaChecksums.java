@@ -3,19 +3,23 @@ package io.mailraft.queue.peer;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.link.AnswerFrame;
 import io.mailraft.api.link.ChecksumAnswer;
+import io.mailraft.api.link.StateDigest;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +40,15 @@ public final class ReplicaChecksums implements AutoCloseable {
     -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1
   };
 
+  private static final Duration PAUSE_MIN = Duration.ofHours(1);
+
+  /** The pause after a checksum is this many times as long as its computation. */
+  private static final int PAUSE_FACTOR = 200;
+
+  private final LongSupplier nanoClock;
+  private volatile Optional<StateDigest> last = Optional.empty();
+  private volatile long dueNanos;
+  private volatile boolean isComputing;
   private final List<Table> tables;
   private final ExecutorService worker =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("checksum").factory());
@@ -51,6 +64,12 @@ public final class ReplicaChecksums implements AutoCloseable {
       };
 
   public ReplicaChecksums(List<Table> tables) {
+    this(tables, System::nanoTime);
+  }
+
+  ReplicaChecksums(List<Table> tables, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.dueNanos = nanoClock.getAsLong() + PAUSE_MIN.toNanos();
     this.tables = tables.stream().sorted(Comparator.comparing(Table::name)).toList();
   }
 
@@ -70,13 +89,36 @@ public final class ReplicaChecksums implements AutoCloseable {
     CompletableFuture<AnswerFrame> checksum = of(token);
     worker.execute(
         () -> {
+          long startNanos = nanoClock.getAsLong();
+          isComputing = true;
           try (state) {
-            checksum.complete(compute(state));
+            AnswerFrame computed = compute(state);
+            last =
+                Optional.of(
+                    StateDigest.newBuilder()
+                        .setIndex(computed.getIndex())
+                        .setDigest(computed.getChecksum().getDigest())
+                        .build());
+            checksum.complete(computed);
           } catch (RuntimeException e) {
             LOG.error("cannot read the state for its checksum", e);
             checksum.completeExceptionally(e);
+          } finally {
+            long now = nanoClock.getAsLong();
+            dueNanos = now + Math.max(PAUSE_MIN.toNanos(), PAUSE_FACTOR * (now - startNanos));
+            isComputing = false;
           }
         });
+  }
+
+  /** Returns the last checksum; empty if there was none since the start. */
+  public Optional<StateDigest> last() {
+    return last;
+  }
+
+  /** Returns whether the time for the next automatic comparison has come. */
+  public boolean isDue() {
+    return !isComputing && nanoClock.getAsLong() - dueNanos >= 0;
   }
 
   private AnswerFrame compute(Store.Frozen state) {

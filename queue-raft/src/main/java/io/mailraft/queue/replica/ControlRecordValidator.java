@@ -51,6 +51,7 @@ final class ControlRecordValidator {
           GRANT_SLOTS,
           GRANT_QUOTA,
           CHECKSUM,
+          PROBE,
           RAISE_LEVEL,
           KIND_NOT_SET ->
           throw new IllegalArgumentException(

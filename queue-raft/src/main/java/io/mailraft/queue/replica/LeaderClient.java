@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Client that submits records to the leader of one group, on this node or another one.
@@ -41,6 +42,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
   private final Map<String, ? extends PeerService> others;
   private final ScheduledExecutorService timer;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
+  private final AtomicLong answers = new AtomicLong();
   private volatile boolean closed;
 
   /**
@@ -170,6 +172,11 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
     return pending.size();
   }
 
+  /** Returns the number of records that a leader has confirmed. */
+  long answers() {
+    return answers.get();
+  }
+
   public void close() {
     closed = true;
     pending.forEach(waiting -> waiting.result.completeExceptionally(stopping()));
@@ -238,6 +245,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
               .whenComplete(
                   (value, failure) -> {
                     if (failure == null) {
+                      answers.incrementAndGet();
                       result.complete(value);
                       return;
                     }

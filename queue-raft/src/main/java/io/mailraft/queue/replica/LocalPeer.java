@@ -124,7 +124,7 @@ public final class LocalPeer implements PeerService {
     if (group < 0) {
       throw new IllegalArgumentException("unknown group " + group);
     }
-    if (record.getKindCase() == Record.KindCase.CHECKSUM) {
+    if (record.hasChecksum() || record.hasProbe()) {
       return;
     }
     if (group > 0) {

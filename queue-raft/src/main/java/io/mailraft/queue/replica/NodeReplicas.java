@@ -26,6 +26,7 @@ import io.mailraft.queue.health.CutLinks;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
+import io.mailraft.queue.health.ReplicaDifferences;
 import io.mailraft.queue.health.SharedSettings;
 import io.mailraft.queue.health.TransferredWork;
 import io.mailraft.queue.model.QueueException;
@@ -70,6 +71,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -91,6 +93,8 @@ public final class NodeReplicas implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeReplicas.class);
 
   private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+  private static final Duration COMPARISON_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration SHARDS_INTERVAL = Duration.ofMillis(500);
 
@@ -141,6 +145,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final DiskHealth diskHealth;
   private final CurrentSettings document;
   private final CutLinks cutLinks;
+  private final ProgressWatch progress;
   private final StorageFailureNotice storageFailure;
   private final ClusterClock clock;
   private final Map<String, String> sharedSettings;
@@ -210,6 +215,12 @@ public final class NodeReplicas implements AutoCloseable {
             this::answeredNanos,
             System::nanoTime);
     faults.watch(FaultCause.LINK_CUT, cutLinks::check);
+    progress = new ProgressWatch(this, cluster.electionTimeout());
+    reports.addListener((_, report, _) -> progress.onReport(report));
+    faults.watch(FaultCause.NO_COMMITS, progress::missingCommits);
+    faults.watch(FaultCause.REPLICA_BEHIND, progress::laggingReplicas);
+    ReplicaDifferences differences = new ReplicaDifferences();
+    faults.watch(FaultCause.REPLICAS_DIFFER, () -> differences.check(self, reports.all()));
     updateClockMembers();
     shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
     shardsForMail.addAll(shards);
@@ -646,10 +657,37 @@ public final class NodeReplicas implements AutoCloseable {
     upkeep.every(
         "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
     host.start();
+    upkeep.every("progress-watch", ProgressWatch.INTERVAL, progress::review);
+    upkeep.every(
+        "progress-probe",
+        ProgressWatch.PROBE_INTERVAL,
+        ProgressWatch.PROBE_INTERVAL,
+        progress::probeNextGroup);
+    upkeep.every("replica-comparison", COMPARISON_INTERVAL, this::compareNextGroup);
     diskHealth.start(tasks, upkeep, host::reclaimDiskSpace);
   }
 
-  private void refreshReports() {
+  /** Starts the checksums of one group that this node leads. If that fails, it stays due. */
+  private void compareNextGroup() {
+    for (int group = 0; group < groups.size() && !peerClients.isEmpty(); group++) {
+      if (groups.get(group).leading() && checksums.get(group).isDue()) {
+        var _ = takeChecksum(group, ThreadLocalRandom.current().nextLong(), RECONNECT_TIMEOUT);
+        return;
+      }
+    }
+  }
+
+  public ProgressWatch progress() {
+    return progress;
+  }
+
+  /** Replaces the connection for records and claims to another node. */
+  void reconnect(String node) {
+    Optional.ofNullable(peerClients.get(node))
+        .ifPresent(peer -> Thread.startVirtualThread(peer::reconnect));
+  }
+
+  void refreshReports() {
     updateClockMembers();
     reports.refresh(members.addresses().keySet());
   }
@@ -690,6 +728,11 @@ public final class NodeReplicas implements AutoCloseable {
     report.putAllReaches(cutLinks.reaches());
     control.clock().time().ifPresent(report::setThrottleTime);
     clock.addTo(report);
+    progress.addTo(report);
+    for (int group = 0; group < groups.size(); group++) {
+      String name = groups.get(group).name();
+      checksums.get(group).last().ifPresent(digest -> report.putDigests(name, digest));
+    }
     return report.build();
   }
 
@@ -831,16 +874,6 @@ public final class NodeReplicas implements AutoCloseable {
 
   public RaftHost host() {
     return host;
-  }
-
-  /**
-   * Returns the entries by which each replica is behind. Replicas that are not used yet are left
-   * out.
-   */
-  Map<String, Long> lags() {
-    Map<String, Long> lags = host.lags();
-    placedGroups.stream().filter(ShardGroup::isRemote).map(ShardGroup::name).forEach(lags::remove);
-    return lags;
   }
 
   public ScheduledExecutorService timer() {

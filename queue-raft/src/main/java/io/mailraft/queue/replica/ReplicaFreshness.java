@@ -95,7 +95,7 @@ public final class ReplicaFreshness {
         .filter(group -> group.leader().isEmpty())
         .findFirst()
         .map(group -> group.name() + " has no leader")
-        .or(() -> ReplicaHealth.laggingReplica(replicas.lags()))
+        .or(replicas.progress()::outdatedReason)
         // A lease is renewed only when this node has applied the renewal. So it also expires if the
         // node knows a leader, but its disk hangs or its process was paused.
         .or(

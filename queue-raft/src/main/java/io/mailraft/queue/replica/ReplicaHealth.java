@@ -21,12 +21,6 @@ import java.util.function.Predicate;
  * reads directories.
  */
 public final class ReplicaHealth {
-  /**
-   * Maximum number of log entries that a replica of a ready node can be behind. Under load an entry
-   * holds some hundred messages, so applying this many takes seconds.
-   */
-  public static final long LAG_ENTRIES_MAX = 1000;
-
   private final NodeReplicas replicas;
 
   public ReplicaHealth(NodeReplicas replicas) {
@@ -62,6 +56,11 @@ public final class ReplicaHealth {
             || replicas.shardGroups().stream().allMatch(isCutOff)
         ? Optional.of("the link to the leader is cut")
         : Optional.empty();
+  }
+
+  /** Returns for how long work of this node has waited for a group; see {@link ProgressWatch}. */
+  public Duration stallAge(String group) {
+    return replicas.progress().age(group);
   }
 
   /** Returns the faults of this node. */
@@ -117,29 +116,6 @@ public final class ReplicaHealth {
       counted.get().forEach((zone, at) -> oldest.merge(zone, at, Math::min));
     }
     return Optional.of(oldest);
-  }
-
-  /**
-   * Returns which replica is too far behind for this node to be ready, and how far; empty if none
-   * is. Does not read the disk, because it is called often.
-   */
-  public Optional<String> laggingReplica() {
-    return laggingReplica(replicas.lags());
-  }
-
-  static Optional<String> laggingReplica(Map<String, Long> lags) {
-    return lags.entrySet().stream()
-        .filter(lag -> lag.getValue() > LAG_ENTRIES_MAX)
-        .findFirst()
-        .map(
-            lag ->
-                "the replica of "
-                    + lag.getKey()
-                    + " is "
-                    + lag.getValue()
-                    + " log entries behind (limit "
-                    + LAG_ENTRIES_MAX
-                    + ")");
   }
 
   /**

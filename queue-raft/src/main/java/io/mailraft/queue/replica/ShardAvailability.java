@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -33,6 +34,9 @@ public final class ShardAvailability {
 
   /** Shards that have had a leader since the start of this node. */
   private final Set<Integer> started = new HashSet<>();
+
+  /** Shards that do not commit the records of this node. */
+  private final Set<Integer> stalled = ConcurrentHashMap.newKeySet();
 
   /**
    * @param shards groups of the shards; can grow
@@ -69,6 +73,19 @@ public final class ShardAvailability {
   /** Returns whether the leader of a shard is known, and can be reached. */
   public boolean hasLeader(int shard) {
     return shards.get(shard).leader().filter(isUnreachable.negate()).isPresent();
+  }
+
+  /** Returns whether a shard has a leader that commits the records of this node. */
+  public boolean storesMail(int shard) {
+    return hasLeader(shard) && !stalled.contains(shard);
+  }
+
+  void setStalled(int shard, boolean isStalled) {
+    if (isStalled) {
+      stalled.add(shard);
+    } else {
+      stalled.remove(shard);
+    }
   }
 
   /** Returns for how long the leader of a shard has been unknown. */

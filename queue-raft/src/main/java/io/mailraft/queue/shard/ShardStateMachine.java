@@ -384,7 +384,7 @@ final class ShardStateMachine implements ReplicatedState {
         expiryClock.check(record.getExpiryCheck(), at.stampMillis(), batch);
         yield new ApplyResult.Accepted(at.index(), 0);
       }
-      case CHECKSUM, RAISE_LEVEL -> new ApplyResult.Accepted(at.index(), 0);
+      case CHECKSUM, PROBE, RAISE_LEVEL -> new ApplyResult.Accepted(at.index(), 0);
       case JOIN_NODE, RENEW, EXPIRE_LEASE, SET_DOCUMENT, GRANT_SLOTS, GRANT_QUOTA, WRITE_ENTRIES ->
           throw new ApplyException(
               "unexpected control group record in the log of a shard: " + record.getKindCase());

@@ -193,13 +193,14 @@ public final class UploadFactory {
     int start = Math.floorMod(next, shards.size());
     for (int i = 0; i < shards.size(); i++) {
       Shard shard = shards.get((start + i) % shards.size());
-      if (replicas.shardClient(shard.number()).group().leading()) {
+      if (replicas.shardClient(shard.number()).group().leading()
+          && replicas.availability().storesMail(shard.number())) {
         return shard;
       }
     }
     ShardAvailability availability = replicas.availability();
     List<Shard> led =
-        shards.stream().filter(shard -> availability.hasLeader(shard.number())).toList();
+        shards.stream().filter(shard -> availability.storesMail(shard.number())).toList();
     return led.isEmpty()
         ? Collections.min(
             shards, Comparator.comparing(shard -> availability.leaderlessFor(shard.number())))

@@ -107,15 +107,20 @@ class LeaderCallsTest {
   }
 
   @Test
-  void i15_a_restarted_node_takes_no_claims_before_it_has_applied_its_log() throws Exception {
+  void i14_a_pause_returns_unread_claims_and_asks_for_no_more() {
     FakePeerService leader = new FakePeerService(record -> DONE, (peer, credit) -> {});
-    FakeGroup group = new FakeGroup();
-    group.setProgress(10, 1000);
-    try (ClaimReceiver receiver = receiver(client(leader, group))) {
+    try (ClaimReceiver receiver =
+        receiver(client(leader, new FakeGroup(_ -> new CompletableFuture<>())))) {
+      receiver.setDemand("default", 10);
       receiver.onLease(new NodeLease.Lease(1, EPOCH));
-      assertThat(leader.attached).isEmpty();
-      group.setProgress(1000, 1200);
-      QueueCluster.await("the node subscribes", () -> !leader.attached.isEmpty());
+      leader.receivers.getFirst().claims(claim(1, 3), 3);
+      QueueCluster.await("read of the claim", () -> receiver.reading().isPresent());
+
+      receiver.setPaused(true);
+
+      QueueCluster.await("another subscription", () -> leader.attached.size() == 2);
+      assertThat(leader.attached.getLast().getHoldingList()).isEmpty();
+      assertThat(leader.attached.getLast().getWantedMap()).isEmpty();
     }
   }
 

@@ -7,7 +7,9 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.store.Table;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** Checksums of replicas whose versions have different tables (I8). */
@@ -27,6 +29,23 @@ class ReplicaChecksumsTest {
       store.commit(batch, new AppliedPosition(1, 1, 1));
       checksums.take(1, store.freeze());
       return checksums.of(1).join().getChecksum().getDigest();
+    }
+  }
+
+  @Test
+  void i8_a_comparison_is_due_an_hour_after_the_last_one() {
+    AtomicLong nanos = new AtomicLong();
+    try (MemoryStore store = new MemoryStore(List.of(FIRST));
+        ReplicaChecksums checksums = new ReplicaChecksums(List.of(FIRST), nanos::get)) {
+      assertThat(checksums.isDue()).isFalse();
+      nanos.set(Duration.ofHours(1).toNanos());
+      assertThat(checksums.isDue()).isTrue();
+
+      checksums.take(1, store.freeze());
+
+      assertThat(checksums.of(1).join().getChecksum().getDigest())
+          .isEqualTo(checksums.last().orElseThrow().getDigest());
+      assertThat(checksums.isDue()).isFalse();
     }
   }
 

@@ -50,7 +50,6 @@ class ReplicaHealthTest {
       assertThat(after.leading()).isTrue();
       assertThat(after.memory().memtableBytes()).isPositive();
       assertThat(health.cacheBytes()).isPositive();
-      assertThat(health.laggingReplica()).isEmpty();
       await("the count", () -> health.oldest().isPresent());
       assertThat(health.oldest().orElseThrow().get(ZONE))
           .isBetween(first.millis() - 1024, first.millis());
@@ -65,15 +64,5 @@ class ReplicaHealthTest {
       // The counters of the last delivery change a moment before its age.
       await("no age", () -> again.health().oldest().equals(Optional.of(Map.of())));
     }
-  }
-
-  @Test
-  void a_replica_that_is_far_behind_is_named() {
-    assertThat(
-            ReplicaHealth.laggingReplica(
-                Map.of("control", 0L, "shard-0", ReplicaHealth.LAG_ENTRIES_MAX)))
-        .isEmpty();
-    assertThat(ReplicaHealth.laggingReplica(Map.of("control", 0L, "shard-0", 5230L)))
-        .hasValue("the replica of shard-0 is 5230 log entries behind (limit 1000)");
   }
 }

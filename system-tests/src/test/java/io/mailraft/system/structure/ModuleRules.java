@@ -8,6 +8,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
+import java.lang.invoke.MethodHandles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -231,6 +232,24 @@ final class ModuleRules {
                             .getTargetOwner()
                             .isEquivalentTo(ScheduledThreadPoolExecutor.class)))
         .because("a scheduler hides the errors of its tasks; use PeriodicTasks");
+  }
+
+  /** Returns the rule that only some classes use reflection on members or load classes by name. */
+  static ArchRule reflection(Set<String> allowed) {
+    return noClasses()
+        .that(
+            DescribedPredicate.describe(
+                "are not listed", (JavaClass type) -> !allowed.contains(type.getSimpleName())))
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "reflection is used",
+                access ->
+                    access.getTargetOwner().getPackageName().equals("java.lang.reflect")
+                        || access.getTargetOwner().isEquivalentTo(MethodHandles.class)
+                        || (access.getTargetOwner().isEquivalentTo(Class.class)
+                            && access.getName().equals("forName"))))
+        .because("the compiler does not check it; see docs/internals/library-corrections.md");
   }
 
   /** Returns the rule for names of packages. */

@@ -109,6 +109,15 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void only_listed_classes_use_reflection() {
+    Set<String> allowed = Set.of("AdminCommand", "HelloTimer", "RhinoCallbacks");
+
+    assertThat(violations(List.of(ModuleRules.reflection(allowed)), PROGRAM)).isEmpty();
+    assertThat(String.join("\n", violations(List.of(ModuleRules.reflection(Set.of())), PROGRAM)))
+        .contains(allowed);
+  }
+
+  @Test
   void package_names_describe_their_content() {
     assertThat(violations(List.of(ModuleRules.names(ROOT)), PROGRAM)).isEmpty();
   }

@@ -167,7 +167,7 @@ public final class GroupReplica
    * Returns the number of entries that are known to be committed and that this replica has not
    * applied.
    */
-  public long lag() {
+  private long lag() {
     RaftServer.Division opened = division;
     if (opened == null) {
       return 0;
@@ -320,6 +320,11 @@ public final class GroupReplica
   @Override
   public void stop(Throwable reason) {
     machine.fail(reason);
+  }
+
+  /** Returns whether proposed records have no result yet. */
+  public boolean hasOpenRecords() {
+    return proposer.hasOpen();
   }
 
   /** Returns whether records wait for the next entry, which follows without a delay. */

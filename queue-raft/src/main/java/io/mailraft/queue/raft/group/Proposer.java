@@ -199,6 +199,16 @@ final class Proposer implements AutoCloseable {
     }
   }
 
+  /** Returns whether records wait or are in progress. */
+  boolean hasOpen() {
+    lock.lock();
+    try {
+      return bytes > 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Fails all records, present and future. */
   void end(Throwable reason) {
     List<Proposal> refused = new ArrayList<>();

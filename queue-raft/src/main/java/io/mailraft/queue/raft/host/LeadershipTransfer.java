@@ -124,8 +124,10 @@ final class LeadershipTransfer {
    * Makes a follower start an election at once. Raft allows an election at any time; a follower
    * that lacks entries loses it, and the others then elect a leader. Uses neither the disk nor the
    * locks of Ratis.
+   *
+   * @return whether the follower has started an election
    */
-  static void requestElection(GroupReplica replica, RaftServer.Division division, String node) {
+  static boolean requestElection(GroupReplica replica, RaftServer.Division division, String node) {
     // The follower accepts the request if it has any entry of this term, and knows no later term.
     StartLeaderElectionRequestProto request =
         StartLeaderElectionRequestProto.newBuilder()
@@ -147,8 +149,38 @@ final class LeadershipTransfer {
               .getServerReply()
               .getSuccess()) {
         LOG.info("election requested node={} group={}", node, replica.name());
+        return true;
       }
     } catch (IOException | StatusRuntimeException e) {
+      logFailure(replica, e);
+    }
+    return false;
+  }
+
+  /**
+   * Gives up a group that commits nothing, so that no follower can catch up for a transfer. If no
+   * follower starts an election on request, this node steps down.
+   */
+  static void giveUp(GroupReplica replica, RaftServer.Division division, List<String> successors) {
+    long term = replica.term();
+    for (String node : successors) {
+      if (requestElection(replica, division, node) || replica.term() != term) {
+        return;
+      }
+    }
+    try {
+      var _ =
+          division
+              .getRaftServer()
+              .transferLeadership(
+                  new TransferLeadershipRequest(
+                      ClientId.randomId(),
+                      division.getId(),
+                      replica.id(),
+                      0,
+                      null,
+                      RESPONSE_MILLIS_MAX));
+    } catch (IOException e) {
       logFailure(replica, e);
     }
   }

@@ -82,10 +82,15 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 
 /** Raft groups of one node, behind one port. */
 public final class RaftHost implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
+  /** Marker of log lines about a stalled group, which the recent warnings of Ratis can explain. */
+  public static final Marker STALL = MarkerFactory.getMarker("stall");
 
   /**
    * Interval at which committed indexes are saved. If a log loses entries of a shorter time at its
@@ -450,6 +455,11 @@ public final class RaftHost implements AutoCloseable {
         Duration.ofMinutes(1),
         () -> opened().forEach(GroupReplica::everyMinute));
     maintenance.scheduleElectionTasks(channels, settings, this::opened, catchingUp);
+    ReplicationWatch watch = new ReplicationWatch(channels, appenders);
+    maintenance.schedule(
+        "raft-replication",
+        ReplicationWatch.interval(settings.electionTimeout()),
+        () -> watch.review(opened()));
     storage = new OpenStorage(membership, channels);
   }
 
@@ -785,22 +795,18 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Returns, for each group, the number of entries that are known to be committed and not applied
-   * here. Does not access the disk.
-   */
-  public Map<String, Long> lags() {
-    Map<String, Long> lags = new LinkedHashMap<>();
-    replicas.forEach((name, replica) -> lags.put(name, replica.lag()));
-    return lags;
-  }
-
-  /**
    * Returns the metrics of each group of which this node has a replica, in the order of the groups.
    * Reads file sizes from disk.
    */
   public List<GroupMetrics> metrics() {
     return (storage == null ? replicas.values() : opened())
         .stream().map(GroupReplica::metrics).toList();
+  }
+
+  /** Returns the state of the replica of a group, for the log. Does not block. */
+  public String describe(String group) {
+    GroupReplica replica = replica(group);
+    return ReplicationWatch.describe(replica, appenders.followers(replica.id()));
   }
 
   /** Returns the size of the data in the shared block cache, in bytes. */

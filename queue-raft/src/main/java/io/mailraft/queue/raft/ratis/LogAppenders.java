@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -18,6 +19,14 @@ public final class LogAppenders {
     byGroup
         .computeIfAbsent(group, _ -> new ConcurrentHashMap<>())
         .put(appender.getFollower().getId(), appender);
+  }
+
+  /** Returns the followers of a group; empty if this server does not lead it. Does not block. */
+  public List<FollowerProgress> followers(RaftGroupId group) {
+    return byGroup.getOrDefault(group, Map.of()).values().stream()
+        .filter(PromptCommitAppender::isRunning)
+        .map(PromptCommitAppender::progress)
+        .toList();
   }
 
   /** Reports to a follower that the log is committed up to an index. Does not block. */

@@ -29,10 +29,9 @@ import org.slf4j.LoggerFactory;
  * candidate requests no vote from a node that is back, until gRPC tries again. If the candidate is
  * the only node with all entries, the group has no leader for that time.
  *
- * <p>Ratis does not check whether a connection is still alive. After a network failure, TCP
- * retransmits with increasing delays of up to two minutes. The nodes cannot communicate for that
- * time, although the network works again. So this class replaces connections that have been silent
- * for too long.
+ * <p>Keep-alive pings check only established connections. After a network failure, TCP retransmits
+ * with increasing delays of up to two minutes. The nodes cannot communicate for that time, although
+ * the network works again. So this class replaces connections that have been silent for too long.
  */
 public final class PeerConnections {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
@@ -112,6 +111,11 @@ public final class PeerConnections {
                     .setAddress(member.address().toString())
                     .build())
         .toList();
+  }
+
+  /** Replaces both connections to a node. Does not block. */
+  public void reconnect(String node) {
+    Thread.startVirtualThread(() -> rpc.getProxies().resetProxy(RaftPeerId.valueOf(node)));
   }
 
   /** Makes each disconnected channel connect now, without the delay of gRPC. */

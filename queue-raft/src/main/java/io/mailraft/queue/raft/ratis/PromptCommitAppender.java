@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
+import com.google.common.collect.Iterables;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -39,8 +40,19 @@ final class PromptCommitAppender extends GrpcLogAppender {
   /** Index that was last reported as committed. Written by the thread of the appender only. */
   private volatile long reportedIndex = NONE;
 
+  /** Written by the thread of the appender only. */
+  private volatile boolean sendsSnapshot;
+
+  private volatile long snapshotChunks;
+
   PromptCommitAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
     super(server, leader, follower);
+  }
+
+  FollowerProgress progress() {
+    // After a lost acknowledgement, only the commit index shows that the follower has an entry.
+    long index = Math.max(getFollower().getMatchIndex(), getFollower().getCommitIndex());
+    return new FollowerProgress(getFollowerId().toString(), index, snapshotChunks, sendsSnapshot);
   }
 
   /** Reports an index as committed as soon as the follower has its entry. */
@@ -83,6 +95,7 @@ final class PromptCommitAppender extends GrpcLogAppender {
   @Override
   public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
       throws RaftLogIOException {
+    sendsSnapshot = false;
     resendIfAcknowledgementLost();
     AppendEntriesRequestProto request =
         super.newAppendEntriesRequest(callId, heartbeat || hasUnsentCommit());
@@ -103,7 +116,13 @@ final class PromptCommitAppender extends GrpcLogAppender {
   public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
       String requestId, SnapshotInfo snapshot) {
     Iterable<InstallSnapshotRequestProto> requests =
-        super.newInstallSnapshotRequests(requestId, snapshot);
+        Iterables.transform(
+            super.newInstallSnapshotRequests(requestId, snapshot),
+            chunk -> {
+              snapshotChunks = chunk.getSnapshotChunk().getRequestIndex();
+              return chunk;
+            });
+    sendsSnapshot = true;
     return () -> new RaftTransport.MappedRequests(requests.iterator(), snapshot.getFiles());
   }
 }

@@ -89,6 +89,7 @@ public final class RecordValidator {
           GRANT_QUOTA,
           WRITE_ENTRIES,
           CHECKSUM,
+          PROBE,
           RAISE_LEVEL,
           KIND_NOT_SET ->
           throw new IllegalArgumentException(

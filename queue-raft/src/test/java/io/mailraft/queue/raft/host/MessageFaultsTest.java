@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @InTier(Tier.ENUMERATION)
 class MessageFaultsTest {
-  private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
 
   private enum Fault {
     KILL_SENDER,

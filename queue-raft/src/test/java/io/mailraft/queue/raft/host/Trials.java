@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /** Runner of the trials of an enumeration. Several run at a time, because they mostly wait. */
 final class Trials {
   private static final Logger LOG = LoggerFactory.getLogger(Trials.class);
-  private static final int CONCURRENT = 8;
+  private static final int CONCURRENT = 5;
 
   /** Only trials whose name contains the value of this system property run. */
   static final String ONLY = "mailraft.trials";

@@ -1,0 +1,123 @@
+package io.mailraft.queue.replica;
+
+import static io.mailraft.queue.QueueCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueCluster;
+import io.mailraft.queue.Sink;
+import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.raft.RatisHooks;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.BiPredicate;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** Heartbeats and small entries pass, but large entries do not. No detector knows this cause. */
+@InTier(Tier.CLUSTER)
+@Isolated // The hook sees all nodes of this process.
+class ProgressWatchTest {
+  private static final String SHARD = "shard-0";
+  private static final int MESSAGE_BYTES = 20_000;
+
+  @TempDir Path directory;
+
+  private QueueCluster start() throws Exception {
+    QueueCluster cluster =
+        new QueueCluster(directory, 3, 1)
+            .leaseTerm(Duration.ofSeconds(5))
+            .submitTimeout(TestTimeout.MAX)
+            .startAll();
+    cluster.running().forEach(node -> cluster.sink(node).manner(Sink.Manner.DELIVER));
+    return cluster;
+  }
+
+  private static RatisHooks dropEntries(int bytesMin, BiPredicate<String, String> onLink) {
+    return new RatisHooks(
+        RatisHooks.SEND,
+        request -> {
+          if (request instanceof AppendEntriesRequestProto append
+              && append.getSerializedSize() >= bytesMin
+              && onLink.test(
+                  append.getServerRequest().getRequestorId().toStringUtf8(),
+                  append.getServerRequest().getReplyId().toStringUtf8())) {
+            throw new IllegalStateException("injected fault");
+          }
+        });
+  }
+
+  private static void awaitHealthy(QueueCluster cluster) {
+    for (String node : cluster.running()) {
+      Queue queue = cluster.queue(node);
+      await(
+          "healthy " + node,
+          () ->
+              queue.notReadyReason().isEmpty() && queue.health().reports().faults(node).isEmpty());
+    }
+  }
+
+  @Test
+  void i14_a_follower_without_entries_returns_its_mail_and_is_reported() throws Exception {
+    try (QueueCluster cluster = start()) {
+      Queue leader = cluster.queue(cluster.leader(SHARD));
+      String behind = cluster.notLeading(SHARD);
+      try (RatisHooks _ = dropEntries(MESSAGE_BYTES, (_, to) -> to.equals(behind))) {
+        for (int message = 0; message < 10; message++) {
+          QueueCluster.submit(leader, QueueCluster.body(MESSAGE_BYTES), 6);
+        }
+
+        await("deliveries by the other nodes", () -> cluster.delivered() >= 60);
+        await("fault", () -> leader.health().reports().has(behind, FaultCause.REPLICA_BEHIND));
+        assertThat(cluster.queue(behind).notReadyReason().orElseThrow()).contains(SHARD);
+        assertThat(cluster.queue(behind).health().stallAge(SHARD))
+            .isGreaterThanOrEqualTo(Duration.ofSeconds(10));
+
+        cluster.stop(behind);
+        Queue restarted = cluster.start(behind);
+        await(
+            "reason", () -> restarted.notReadyReason().orElseThrow().contains("behind its leader"));
+      }
+
+      awaitHealthy(cluster);
+      cluster.awaitEmpty();
+      assertThat(cluster.delivered()).isEqualTo(60);
+    }
+  }
+
+  @Test
+  void i14_a_leader_whose_entries_do_not_arrive_gives_up_its_group() throws Exception {
+    try (QueueCluster cluster = start()) {
+      String leader = cluster.leader(SHARD);
+      try (RatisHooks _ = dropEntries(MESSAGE_BYTES, (from, _) -> from.equals(leader))) {
+        QueueCluster.submit(cluster.queue(leader), QueueCluster.body(MESSAGE_BYTES), 1);
+
+        await("delivery", () -> cluster.delivered() == 1);
+      }
+    }
+  }
+
+  @Test
+  @InTier(Tier.SICK_NODES)
+  void i14_an_idle_cluster_that_could_not_store_mail_is_not_ready() throws Exception {
+    try (QueueCluster cluster = start()) {
+      try (RatisHooks _ = dropEntries(3000, (_, _) -> true)) {
+        for (String node : cluster.running()) {
+          Queue queue = cluster.queue(node);
+          await(
+              "fault of " + node,
+              () ->
+                  queue.health().faults().has(FaultCause.NO_COMMITS)
+                      && queue.notReadyReason().isPresent());
+        }
+      }
+
+      awaitHealthy(cluster);
+    }
+  }
+}
