@@ -54,9 +54,7 @@ final class AnswerScreen implements IoClientFactory {
   @Override
   public TcpIoClient createOrGetTcpClient() {
     return (local, remote, query, data, timeout) ->
-        clients
-            .createOrGetTcpClient()
-            .sendAndReceiveTcp(local, remote, query, data, timeout)
+        TcpQuery.send(remote, data, timeout)
             .thenApply(answer -> screen(answer, query.getQuestion().getType()));
   }
 
