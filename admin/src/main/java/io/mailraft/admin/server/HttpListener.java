@@ -30,6 +30,7 @@ import io.mailraft.ingress.http.connection.ConnectionAdmission;
 import io.mailraft.ingress.http.connection.ControlFrameLimit;
 import io.mailraft.ingress.http.connection.FramingCheck;
 import io.mailraft.ingress.http.connection.HelloTimer;
+import io.mailraft.ingress.http.connection.KeepAliveProbes;
 import io.mailraft.ingress.http.connection.LingeringClose;
 import io.mailraft.ingress.http.connection.OpenResponseLimit;
 import io.mailraft.ingress.http.connection.ReadTurns;
@@ -179,6 +180,7 @@ final class HttpListener {
             .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
             .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
             .childChannelPipelineCustomizer(HelloTimer::cancelOnClose)
+            .childChannelPipelineCustomizer(KeepAliveProbes::enable)
             .childChannelPipelineCustomizer(admission::admit)
             .childChannelPipelineCustomizer(FramingCheck::addTo)
             .childChannelPipelineCustomizer(ReadTurns::addTo)

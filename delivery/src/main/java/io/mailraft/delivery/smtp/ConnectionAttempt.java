@@ -21,6 +21,7 @@ import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.delivery.tls.TlsPolicyResolver;
 import io.mailraft.delivery.trace.ConversationTracer;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.mail.socket.TcpKeepAlive;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -30,6 +31,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.smtp.SmtpRequestEncoder;
 import java.net.BindException;
@@ -733,6 +735,8 @@ public final class ConnectionAttempt implements HostExchange {
                     channel.pipeline().addLast(new ReplyTurns(), decoder, new SmtpRequestEncoder());
                   }
                 });
+    TcpKeepAlive.OPTIONS.forEach(
+        (option, value) -> bootstrap.option(NioChannelOption.of(option), value));
     long begunNanos = System.nanoTime();
     ChannelFuture connecting = open(bootstrap, remote);
     String name = hostName;

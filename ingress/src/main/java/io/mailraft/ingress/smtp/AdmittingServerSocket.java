@@ -2,6 +2,7 @@ package io.mailraft.ingress.smtp;
 
 import io.mailraft.ingress.smtp.SmtpEvents.Refusal;
 import io.mailraft.ingress.smtp.syntax.Reply;
+import io.mailraft.mail.socket.TcpKeepAlive;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -114,6 +115,7 @@ final class AdmittingServerSocket extends ServerSocket {
     context.events().sessionOpened();
     socket.begin(context, connection);
     socket.setTcpNoDelay(true);
+    TcpKeepAlive.enable(socket);
     socket.setSendBufferSize(SEND_BUFFER_BYTES);
     sockets.add(socket);
     if (stopping) {

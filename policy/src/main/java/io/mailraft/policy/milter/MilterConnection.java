@@ -2,6 +2,7 @@ package io.mailraft.policy.milter;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mailraft.mail.socket.TcpKeepAlive;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
@@ -41,6 +42,7 @@ final class MilterConnection implements AutoCloseable {
     if (address instanceof InetSocketAddress) {
       // Otherwise the last packet of a message can wait 40 ms for an acknowledgement.
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      TcpKeepAlive.enable(channel.socket());
     }
     this.input = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
     this.output =
