@@ -63,7 +63,7 @@ public final class NodeNetwork implements AutoCloseable {
 
   /** Returns why this machine does not support the network; empty if it does. */
   public static Optional<String> unavailable() {
-    return SystemCommands.unavailable("ip", "nft", "nsenter");
+    return SystemCommands.unavailable("ip", "ss", "nft", "nsenter");
   }
 
   /**
@@ -188,10 +188,11 @@ public final class NodeNetwork implements AutoCloseable {
         "-");
   }
 
-  private void runInNamespace(String node, String input, String... command) throws IOException {
+  /** Runs a program in the namespace of a node, and returns its output. */
+  String runInNamespace(String node, String input, String... command) throws IOException {
     List<String> arguments = new ArrayList<>(prefix(node));
     arguments.addAll(List.of(command));
-    SystemCommands.run(arguments, input);
+    return SystemCommands.run(arguments, input);
   }
 
   private String bridge() {

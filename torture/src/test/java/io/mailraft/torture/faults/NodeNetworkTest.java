@@ -56,6 +56,7 @@ class NodeNetworkTest {
   @AfterEach
   void heal() throws Exception {
     network.heal();
+    new PeerFirewall(network).heal();
   }
 
   @AfterAll
@@ -142,6 +143,73 @@ class NodeNetworkTest {
 
   private void assertReachable(String node, boolean expected) {
     assertConnects(network.address(node), expected);
+  }
+
+  /** Connection from n1 to the listener of n2. */
+  private final class EchoClient implements AutoCloseable {
+    private final Process shell;
+
+    EchoClient() throws IOException {
+      String script =
+          """
+          exec 3<>/dev/tcp/%s/%d
+          while read -r seconds text; do echo "$text" >&3; read -r -t "$seconds" -u 3; echo $?; done
+          """
+              .formatted(network.address("n2"), Listener.PORT);
+      List<String> command = new ArrayList<>(network.prefix("n1"));
+      command.addAll(List.of("bash", "-c", script));
+      shell = new ProcessBuilder(command).start();
+      assertEchoes(1, true);
+    }
+
+    void assertEchoes(int bytes, boolean expected) throws IOException {
+      double seconds = (expected ? REACHABLE_MAX : UNREACHABLE_MAX).toMillis() / 1e3;
+      shell.outputWriter().append(seconds + " " + "x".repeat(bytes) + "\n").flush();
+      // 142 is the status after a timeout. A reset would give 1.
+      assertThat(shell.inputReader().readLine()).isEqualTo(expected ? "0" : "142");
+    }
+
+    @Override
+    public void close() {
+      shell.destroyForcibly();
+    }
+  }
+
+  @Test
+  void a_dropped_connection_hangs_while_new_ones_work() throws Exception {
+    PeerFirewall firewall = new PeerFirewall(network);
+    try (EchoClient client = new EchoClient()) {
+      assertThat(firewall.connections("n2")).containsValue(4L);
+      for (PeerFirewall.Connection connection : firewall.connections("n2").keySet()) {
+        firewall.drop(connection);
+      }
+      client.assertEchoes(1, false);
+      assertConnects("n1", "n2", true);
+    }
+  }
+
+  @Test
+  void an_mtu_black_hole_drops_only_large_packets() throws Exception {
+    new PeerFirewall(network).dropLargePackets("n1", 1_000);
+    try (EchoClient client = new EchoClient()) {
+      client.assertEchoes(900, true);
+      client.assertEchoes(1_100, false);
+    }
+  }
+
+  @Test
+  @RunsAlone
+  void the_firewall_forgets_only_idle_connections() throws Exception {
+    try (EchoClient idle = new EchoClient();
+        EchoClient busy = new EchoClient()) {
+      new PeerFirewall(network).forgetIdleConnections(Duration.ofSeconds(2));
+      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+      while (System.nanoTime() - end < 0) {
+        busy.assertEchoes(1, true);
+      }
+      idle.assertEchoes(1, false);
+      assertConnects("n1", "n2", true);
+    }
   }
 
   @Test
