@@ -32,6 +32,7 @@ record ApplicationRun(
         new Maintenance(testBed, application, client, changes, leadership, log);
     Map<FaultKind, FaultInjector> injectors =
         new EnumMap<>(SicknessFaults.of(testBed, servers, testBed.options().timeouts().recovery()));
+    injectors.putAll(ConnectionFaults.of(testBed, application, log));
     for (FaultKind fault : FaultKind.values()) {
       if (fault.isMaintenance()) {
         injectors.put(fault, maintenance);

@@ -61,6 +61,10 @@ final class SicknessObserver {
             suspects,
             fault.leaveMax(),
             System.nanoTime());
+    if (fault.affectsPeers()) {
+      // At first, the nodes cannot know which end of a connection has the fault.
+      check.allowReportsOfOthers(fault.leaveMax());
+    }
     application.setProbing(true);
     // Each sample has its own thread, because a sick node can answer late or never.
     ExecutorService samples = Executors.newVirtualThreadPerTaskExecutor();

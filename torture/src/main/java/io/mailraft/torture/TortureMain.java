@@ -32,7 +32,8 @@ import picocli.CommandLine.Spec;
       "Starts a cluster on this machine, submits mail to all nodes, injects faults derived from"
           + " the seed, and checks that no message was lost, changed, or duplicated without a"
           + " matching fault. Some faults make a minority of the nodes sick for a minute or more;"
-          + " the other nodes must accept and deliver mail meanwhile.",
+          + " the other nodes must accept and deliver mail meanwhile. The fault quiet-time"
+          + " pauses all mail behind a firewall that forgets idle connections.",
       "Exit status: 0 if all checks pass, 1 if a check fails, 2 for an invalid command line, 70"
           + " after an internal error."
     },

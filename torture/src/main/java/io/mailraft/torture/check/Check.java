@@ -45,6 +45,8 @@ public enum Check {
   LEAKS,
   /** I14: while a minority is sick, the other nodes accept mail again within 15 s. */
   ACCEPTING,
+  /** After a quiet time, each node accepts its first message within 2 s. */
+  RESUMING,
   /** I14: while a minority is sick, accepted mail leaves within 30 s, or 90 s. */
   LEAVING,
   /** I14: a sick node that accepts no mail fails {@code /readyz}. */

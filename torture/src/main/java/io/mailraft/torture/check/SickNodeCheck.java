@@ -24,6 +24,9 @@ public final class SickNodeCheck {
   /** Cause of a fault that the status shows only by the missing lease of its nodes. */
   public static final String NOT_LIVE = "not-live";
 
+  /** Cause of a fault that the status need not show, because the nodes can repair it. */
+  public static final String REPAIRABLE = "repairable";
+
   /** Longest submission that shows a node in service. Slower ones wait for a sick node. */
   private static final Duration PROMPT = Duration.ofSeconds(3);
 
@@ -63,6 +66,7 @@ public final class SickNodeCheck {
   private final Map<String, List<String>> blamed = new TreeMap<>();
 
   private boolean named;
+  private Duration reportsAllowed = Duration.ZERO;
 
   /**
    * @param fault name of the fault, for findings
@@ -84,6 +88,11 @@ public final class SickNodeCheck {
     this.suspects = Set.copyOf(suspects);
     this.leaveMax = leaveMax;
     this.startNanos = startNanos;
+  }
+
+  /** Allows reports of nodes without the fault for this time from its start. */
+  public synchronized void allowReportsOfOthers(Duration time) {
+    reportsAllowed = time;
   }
 
   public synchronized void onProbe(Probe probe) {
@@ -108,7 +117,7 @@ public final class SickNodeCheck {
           namedNanos.putIfAbsent(node.getName() + ":" + cause, nanos);
           named = true;
         }
-      } else if (node.getFaultsCount() > 0) {
+      } else if (node.getFaultsCount() > 0 && nanos - startNanos >= reportsAllowed.toNanos()) {
         blamed.putIfAbsent(node.getName(), node.getFaultsList());
       }
     }
@@ -152,7 +161,7 @@ public final class SickNodeCheck {
               "mail waited for %s; the limit is %d s"
                   .formatted(seconds(slowest), leaveMax.toSeconds())));
     }
-    if (!suspects.isEmpty() && !named) {
+    if (!suspects.isEmpty() && !named && !cause.equals(REPAIRABLE)) {
       findings.add(finding(Check.NAMED, "the status of the other nodes does not show " + cause));
     }
     if (!blamed.isEmpty()) {

@@ -99,6 +99,19 @@ public enum FaultKind {
   LINK_CUT,
   /** Packets from the node to one other node are dropped. */
   LINK_ONE_WAY,
+  /**
+   * The busiest TCP connection between the node and each other node loses all packets. New
+   * connections work.
+   */
+  BUSY_CONNECTIONS_DROPPED,
+  /** Like {@link #BUSY_CONNECTIONS_DROPPED}, but for a random half of the connections. */
+  SOME_CONNECTIONS_DROPPED,
+  /** Large packets between the node and the other nodes are dropped: an MTU black hole. */
+  LARGE_PACKETS_DROPPED,
+  /**
+   * The load pauses behind a firewall that forgets idle connections between nodes. No node is sick.
+   */
+  QUIET_TIME,
   /** Like {@link #CUT}, but for a minute, and on a minority. */
   CUT_OFF,
   /** Like {@link #CLOCK}, but for a minute, and on a minority. */
@@ -136,7 +149,7 @@ public enum FaultKind {
    * delayed, but not lost.
    */
   boolean affectsNodes() {
-    return !EnumSet.of(SINK_BUSY, SINK_SLOW, ALL_DISKS_SLOW, FAR_APART).contains(this)
+    return !EnumSet.of(SINK_BUSY, SINK_SLOW, QUIET_TIME, ALL_DISKS_SLOW, FAR_APART).contains(this)
         && !isMaintenance();
   }
 
@@ -160,6 +173,13 @@ public enum FaultKind {
     return this == LINK_CUT || this == LINK_ONE_WAY;
   }
 
+  /**
+   * Returns whether the fault drops a part of the traffic between its target and all other nodes.
+   */
+  public boolean affectsPeers() {
+    return EnumSet.range(BUSY_CONNECTIONS_DROPPED, LARGE_PACKETS_DROPPED).contains(this);
+  }
+
   /** Returns the time within which mail leaves during this sickness (I14). */
   public Duration leaveMax() {
     return this == SMTP_DROPPED || this == DNS_DROPPED ? LEAVE_MAX_IF_DROPPED : LEAVE_MAX;
@@ -180,6 +200,7 @@ public enum FaultKind {
       case WRONG_CLOCK -> "wrong-clock";
       case LEASE_TERM -> "cluster.leaseTerm";
       case CUT_OFF, SHARD_OUT -> SickNodeCheck.NOT_LIVE;
+      case BUSY_CONNECTIONS_DROPPED, SOME_CONNECTIONS_DROPPED -> SickNodeCheck.REPAIRABLE;
       default -> "";
     };
   }

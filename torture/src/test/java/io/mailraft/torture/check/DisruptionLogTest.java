@@ -71,6 +71,7 @@ class DisruptionLogTest {
                   FaultKind.DNS_DROPPED,
                   FaultKind.ALL_DISKS_SLOW,
                   FaultKind.FAR_APART,
+                  FaultKind.QUIET_TIME,
                   FaultKind.ADD_SHARD,
                   FaultKind.CHANGE_DOCUMENT,
                   FaultKind.RESTORE,

@@ -65,6 +65,30 @@ class SickNodeCheckTest {
   }
 
   @Test
+  void i14_a_repairable_fault_needs_no_report() {
+    check =
+        new SickNodeCheck(
+            "fault",
+            SickNodeCheck.REPAIRABLE,
+            List.of("n1", "n2", "n3"),
+            Set.of("n1"),
+            Duration.ofSeconds(30),
+            at(0));
+    healthy("n1", "n2", "n3");
+    assertThat(failed()).isEmpty();
+  }
+
+  @Test
+  void i14_other_nodes_may_be_reported_only_in_the_allowed_time() {
+    check.allowReportsOfOthers(Duration.ofSeconds(5));
+    report("n2", "n3");
+    assertThat(failed()).doesNotContain(Check.HEALTHY);
+    check.allowReportsOfOthers(Duration.ofSeconds(3));
+    report("n2", "n3");
+    assertThat(failed()).contains(Check.HEALTHY);
+  }
+
+  @Test
   void i14_a_named_node_that_is_not_ready_may_refuse_mail() {
     probe("n1", _ -> false, false, 0.1);
     healthy("n2", "n3");
