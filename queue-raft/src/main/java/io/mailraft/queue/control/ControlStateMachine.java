@@ -35,9 +35,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * State machine of the control group: nodes with their leases, the cluster document, the key-value
@@ -83,6 +85,7 @@ public final class ControlStateMachine implements ReplicatedState {
   private final List<Renewal> renewals = new ArrayList<>();
   private final List<Consumer<GrantSlots>> sendListeners = new CopyOnWriteArrayList<>();
   private final List<GrantSlots> slotGrants = new ArrayList<>();
+  private final List<LongConsumer> writeListeners = new CopyOnWriteArrayList<>();
   private final ThrottleClock clock = new ThrottleClock(System::nanoTime);
   private final SlotTable slots = new SlotTable(clock);
   private final QuotaTable quotas = new QuotaTable();
@@ -109,6 +112,11 @@ public final class ControlStateMachine implements ReplicatedState {
           key -> Optional.of(key).filter(MEMBERS_KEY::equals),
           all -> all.getOrDefault(MEMBERS_KEY, MemberList.NONE));
   private boolean changed;
+
+  /** Whether the current entry has a record for the key-value store or the cluster document. */
+  private boolean written;
+
+  private volatile OptionalLong lastWriteIndex = OptionalLong.empty();
 
   /** Format level after the last applied record of the current entry. */
   private FormatLevel format = FormatLevel.FIRST;
@@ -147,6 +155,19 @@ public final class ControlStateMachine implements ReplicatedState {
   public void onChange(Consumer<ClusterState> listener) {
     listeners.add(listener);
     listener.accept(current);
+  }
+
+  /**
+   * Returns the log index of the last record for the key-value store or the cluster document; empty
+   * if there was none since the database was opened or replaced.
+   */
+  public OptionalLong lastWriteIndex() {
+    return lastWriteIndex;
+  }
+
+  /** Adds a listener for {@link #lastWriteIndex}. Called on the apply thread; must not block. */
+  public void onWrite(LongConsumer listener) {
+    writeListeners.add(listener);
   }
 
   /** Adds a listener for new and renewed leases. Called on the apply thread; must not block. */
@@ -195,6 +216,7 @@ public final class ControlStateMachine implements ReplicatedState {
 
   @Override
   public void load(Store store) {
+    lastWriteIndex = OptionalLong.empty();
     nodes.clear();
     renewals.clear();
     slotGrants.clear();
@@ -239,6 +261,7 @@ public final class ControlStateMachine implements ReplicatedState {
     format = at.format();
     for (Record record : entry.getRecordsList()) {
       results.add(apply(record, at, batch));
+      written |= record.hasWriteEntries() || record.hasSetDocument();
     }
     return results;
   }
@@ -265,10 +288,16 @@ public final class ControlStateMachine implements ReplicatedState {
       publish(at.index(), turn);
     }
     appliedIndex = at.index();
+    if (written) {
+      written = false;
+      lastWriteIndex = OptionalLong.of(at.index());
+      writeListeners.forEach(listener -> listener.accept(at.index()));
+    }
   }
 
   @Override
   public void abandoned() {
+    written = false;
     renewals.clear();
     slotGrants.clear();
     quotaGrants.clear();

@@ -624,6 +624,14 @@ public final class NodeReplicas implements AutoCloseable {
     return peerServer.orElseThrow().definition();
   }
 
+  /** Reports a commit to all followers, so that a change need not wait for the next heartbeat. */
+  private void notifyControlCommit(long index) {
+    RaftGroupHandle group = groups.getFirst();
+    if (group.leading()) {
+      peerClients.keySet().forEach(node -> host.notifyCommit(node, group.name(), index));
+    }
+  }
+
   /**
    * Starts the Raft server.
    *
@@ -653,6 +661,7 @@ public final class NodeReplicas implements AutoCloseable {
     upkeep.every("format-upgrade", Duration.ofSeconds(1), upgrade::raise);
     upkeep.every("leadership-placement", LeadershipPlacement.INTERVAL, placement::review);
     control.onChange(state -> members.update(state.members()));
+    control.onWrite(this::notifyControlCommit);
     upkeep.every("peer-connections", Duration.ofSeconds(1), this::connectPeers);
     upkeep.every(
         "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
