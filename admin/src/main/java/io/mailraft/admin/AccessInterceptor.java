@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Interceptor of all calls to one service. Checks the option {@code access} of the method, sets the
  * author of a change to the account of the caller, and adds changes to the audit log. A change
  * begins only when the data of this node is current, and other calls are marked if it can be
- * outdated (I14).
+ * outdated (I14). A change is confirmed when all nodes use it (I10).
  */
 final class AccessInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(AccessInterceptor.class);
@@ -189,6 +189,9 @@ final class AccessInterceptor implements ServerInterceptor {
       Optional<Message> request = change;
       change = Optional.empty();
       request.ifPresent(done -> addToAuditLog(done, status));
+      if (needsMajority && status.isOk()) {
+        data.awaitAllNodes();
+      }
       super.close(status, trailers);
     }
 

@@ -174,7 +174,7 @@ public final class AdminModule {
                 queue::settings,
                 () -> queue.cluster().targets())),
         audit,
-        NodeData.of(queue.freshness()));
+        NodeData.of(queue.freshness(), queue.changes()));
   }
 
   private RewritingRpc rewritingTrial() {

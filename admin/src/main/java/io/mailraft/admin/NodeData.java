@@ -1,6 +1,7 @@
 package io.mailraft.admin;
 
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.ChangeBarrier;
 import io.mailraft.queue.replica.ReplicaFreshness;
 import java.util.Optional;
 
@@ -9,15 +10,23 @@ interface NodeData {
   /** See {@link ReplicaFreshness#catchUp}. */
   void catchUp() throws QueueException;
 
+  /** See {@link ChangeBarrier#awaitAllNodes}. */
+  void awaitAllNodes();
+
   /** See {@link ReplicaFreshness#outdatedReason}. */
   Optional<String> outdatedReason();
 
   /** Returns the data in the replicas of this node. */
-  static NodeData of(ReplicaFreshness freshness) {
+  static NodeData of(ReplicaFreshness freshness, ChangeBarrier changes) {
     return new NodeData() {
       @Override
       public void catchUp() throws QueueException {
         freshness.catchUp();
+      }
+
+      @Override
+      public void awaitAllNodes() {
+        changes.awaitAllNodes();
       }
 
       @Override

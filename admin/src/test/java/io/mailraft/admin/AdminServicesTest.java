@@ -106,6 +106,9 @@ class AdminServicesTest {
     }
 
     @Override
+    public void awaitAllNodes() {}
+
+    @Override
     public Optional<String> outdatedReason() {
       return isCutOff ? Optional.of("control has no leader") : Optional.empty();
     }

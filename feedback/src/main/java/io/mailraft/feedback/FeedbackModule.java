@@ -216,6 +216,8 @@ public final class FeedbackModule implements AutoCloseable {
    * before it accepts mail.
    */
   public void startKeys() {
+    context.queue().changes().addDerivedState(returnPaths::refresh);
+    context.queue().changes().addDerivedState(unsubscribeLinks::refresh);
     returnPaths.start(context.tasks());
     unsubscribeLinks.start(context.tasks());
   }

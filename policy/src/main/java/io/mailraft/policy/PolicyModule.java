@@ -173,6 +173,9 @@ public final class PolicyModule implements AutoCloseable {
    */
   public void start() {
     hooks.firstApplied().join();
+    queue.changes().addDerivedState(access::awaitCurrent);
+    queue.changes().addDerivedState(forwardedSenders::refresh);
+    queue.changes().addDerivedState(hooks::awaitCurrent);
     automaticSuppression.start(context.tasks());
     forwardedSenders.start(context.tasks());
   }

@@ -66,6 +66,7 @@ import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.recovery.BackupRestorer;
 import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.queue.recovery.ShardRecovery;
+import io.mailraft.queue.replica.ChangeBarrier;
 import io.mailraft.queue.replica.DiskSpaceMonitor;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.LeaderClient;
@@ -145,6 +146,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   private final QuotaClient quotaClient;
   private final ClusterDocuments documents;
   private final KeyValueStore entries;
+  private final ChangeBarrier changes;
   private final DocumentConfirmation confirmation;
   private final Suspensions suspensions;
   private final AutomaticActions actions;
@@ -201,6 +203,8 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     this.clock = replicas.clock();
     this.documents = new ClusterDocuments(replicas.controlClient(), replicas.control());
     this.entries = new KeyValueStore(replicas.controlClient(), replicas.control());
+    this.changes = new ChangeBarrier(replicas);
+    changes.addDerivedState(assignments::awaitCurrent);
     this.confirmation =
         new DocumentConfirmation(
             entries,
@@ -389,7 +393,14 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     throttles.thread().start();
     quotaClient.thread().start();
     replicas.start(
-        new NodeRequests(actions::onReport, host::explain, host::answer), lease::setPaused);
+        new NodeRequests(
+            actions::onReport,
+            host::explain,
+            question ->
+                question.hasChange()
+                    ? changes.answer(question.getChange())
+                    : host.answer(question)),
+        lease::setPaused);
     tasks.every("membership", MembershipTask.INTERVAL, members::review);
     tasks.every("suspensions", SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     tasks.every("automatic-actions", ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
@@ -837,6 +848,11 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   /** Returns the checks whether the data of this node is current. */
   public ReplicaFreshness freshness() {
     return new ReplicaFreshness(replicas, entries, this::groups, this::isLeased);
+  }
+
+  /** Returns the barrier that a change passes before it is confirmed to a client. */
+  public ChangeBarrier changes() {
+    return changes;
   }
 
   private boolean isLeased() {

@@ -69,8 +69,8 @@ public final class NodeAnswers {
                           .setClaims(queue.held())
                           .setNotReady(queue.notReadyReason().orElse("")))
                   .build());
-      // The queue answers the question about health itself.
-      case HEALTH, BODY_NOT_SET ->
+      // The queue answers these questions itself.
+      case HEALTH, CHANGE, BODY_NOT_SET ->
           CompletableFuture.failedFuture(
               new IllegalArgumentException("this version does not know the question"));
     };

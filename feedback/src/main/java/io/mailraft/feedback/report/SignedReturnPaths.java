@@ -63,7 +63,8 @@ public final class SignedReturnPaths implements ReturnPaths {
         this::refresh);
   }
 
-  private void refresh() {
+  /** Reads or creates the key, if the cluster document needs it. */
+  public void refresh() {
     if (document.get().flatMap(ClusterDocumentSettings::reports).isPresent()) {
       key.refresh(true);
     }

@@ -65,8 +65,11 @@ public final class UnsubscribeLinks {
         SECRET, GeneratedKey.REFRESH_INTERVAL, GeneratedKey.REFRESH_INTERVAL, this::refresh);
   }
 
-  /** Links in sent mail stay valid if the URL is removed from the document. */
-  private void refresh() {
+  /**
+   * Reads or creates the key. Links in sent mail stay valid if the URL is removed from the
+   * document.
+   */
+  public void refresh() {
     key.refresh(settings().isPresent());
   }
 

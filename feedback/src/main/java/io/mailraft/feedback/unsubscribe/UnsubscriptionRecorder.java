@@ -102,6 +102,7 @@ public final class UnsubscriptionRecorder {
           token.list(),
           token.message().toString(),
           sinceMillis -> addEvent(token, sinceMillis));
+      queue.changes().awaitAllNodes();
       return true;
     } catch (QueueException | InterruptedException | RuntimeException e) {
       logFailure(token, e.toString());

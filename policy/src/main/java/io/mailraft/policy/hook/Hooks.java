@@ -51,7 +51,7 @@ public final class Hooks implements AutoCloseable {
   private final SrsSenders forwarded;
   private final DkimKeyStorage dkimKeys;
   private final MeterRegistry metrics;
-  private final BlockingQueue<ClusterDocumentSettings> documents = new LinkedBlockingQueue<>();
+  private final BlockingQueue<PendingDocument> documents = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> firstApplied = new CompletableFuture<>();
   private final Thread thread = Thread.ofPlatform().daemon().name("hooks").unstarted(this::run);
 
@@ -60,6 +60,7 @@ public final class Hooks implements AutoCloseable {
 
   private volatile HookChain chain = HookChain.NONE;
   private volatile List<String> problems = List.of();
+  private volatile CompletableFuture<Void> lastApplied = firstApplied;
   private volatile boolean loaded;
   private volatile boolean closed;
 
@@ -70,6 +71,9 @@ public final class Hooks implements AutoCloseable {
    * @param stamp stamp of its jars; empty without jars
    */
   private record Source(Object config, String stamp) {}
+
+  private record PendingDocument(
+      ClusterDocumentSettings settings, CompletableFuture<Void> applied) {}
 
   /**
    * @param node name of the node
@@ -124,7 +128,14 @@ public final class Hooks implements AutoCloseable {
 
   /** Applies a cluster document soon. Does not wait. */
   public void apply(ClusterDocumentSettings document) {
-    documents.add(document);
+    PendingDocument pending = new PendingDocument(document, new CompletableFuture<>());
+    lastApplied = pending.applied();
+    documents.add(pending);
+  }
+
+  /** Waits until the hooks of the last document run, or have failed to start. */
+  public void awaitCurrent() {
+    lastApplied.join();
   }
 
   /** Returns a future that completes when the first cluster document has been applied. */
@@ -147,13 +158,14 @@ public final class Hooks implements AutoCloseable {
     long retryNanos = System.nanoTime() + RETRY_NANOS;
     String stamps = "";
     while (!closed) {
+      PendingDocument next = null;
       try {
-        ClusterDocumentSettings next = documents.poll(CHECK_SECONDS, TimeUnit.SECONDS);
+        next = documents.poll(CHECK_SECONDS, TimeUnit.SECONDS);
         boolean isRetry = !problems.isEmpty() && System.nanoTime() - retryNanos > 0;
         if (next == null && !isRetry && stamps(document).equals(stamps)) {
           continue;
         }
-        document = next == null ? document : next;
+        document = next == null ? document : next.settings();
         stamps = stamps(document);
         create(document);
         loaded = true;
@@ -170,6 +182,10 @@ public final class Hooks implements AutoCloseable {
               new HookChain(
                   unavailable("hooks", problems.getFirst(), OnError.DEFER), Optional.of(spool));
           firstApplied.complete(null);
+        }
+      } finally {
+        if (next != null) {
+          next.applied().complete(null);
         }
       }
     }

@@ -19,7 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Envelope senders of forwarded mail, with the keys of the cluster. Thread-safe, and never blocks.
+ * Envelope senders of forwarded mail, with the keys of the cluster. Thread-safe; lookups never
+ * block.
  */
 public final class SrsSenders {
   private static final Logger LOG = LoggerFactory.getLogger(SrsSenders.class);
@@ -59,7 +60,8 @@ public final class SrsSenders {
     tasks.every("srs-keys", KEY_CHECK_INTERVAL, KEY_CHECK_INTERVAL, this::refresh);
   }
 
-  private void refresh() {
+  /** Reads the keys again. Blocks for reads of the local database. */
+  public synchronized void refresh() {
     List<byte[]> read = new ArrayList<>();
     String problem = "";
     for (String name : settings().map(SrsSettings::secrets).orElse(List.of())) {

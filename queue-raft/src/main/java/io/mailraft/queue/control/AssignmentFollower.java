@@ -108,6 +108,11 @@ public final class AssignmentFollower implements AutoCloseable {
     return current.map(NodeAssignment::settings);
   }
 
+  /** Waits until the listener has the assignment for the current state of the replica. */
+  public void awaitCurrent() {
+    CompletableFuture.runAsync(() -> {}, thread).join();
+  }
+
   private void run(Runnable task) {
     try {
       thread.execute(

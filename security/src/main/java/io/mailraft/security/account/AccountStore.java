@@ -197,7 +197,7 @@ public final class AccountStore {
           return List.of(
               ClusterAccounts.NAMESPACE.put(name, next, row.map(Row::revision).orElse(0L)));
         });
-    accounts.awaitChanges(List.of(name));
+    accounts.awaitCurrent();
   }
 
   private static AccountException invalid(String problem) {
@@ -416,7 +416,7 @@ public final class AccountStore {
           entries.get(USE, name).ifPresent(use -> changes.add(use.deletion()));
           return changes;
         });
-    accounts.awaitChanges(List.of(name));
+    accounts.awaitCurrent();
   }
 
   /**
@@ -542,7 +542,7 @@ public final class AccountStore {
       }
     }
     added += add(batch, existing);
-    accounts.awaitChanges(read.keySet());
+    accounts.awaitCurrent();
     return new Imported(added, existing);
   }
 

@@ -9,7 +9,6 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.security.MessageDigest;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -140,9 +139,8 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
     }
   }
 
-  /** Returns after this node uses the changes of these accounts, which its replica has applied. */
-  void awaitChanges(Collection<String> names) {
-    changed.addAll(names);
+  /** Returns after this node uses all changes of accounts that its replica has applied. */
+  public void awaitCurrent() {
     Future<?> read = reader.submit(this::read);
     try {
       read.get();

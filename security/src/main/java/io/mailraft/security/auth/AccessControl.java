@@ -59,6 +59,11 @@ public final class AccessControl implements AutoCloseable {
     lastLogins.start(tasks);
   }
 
+  /** See {@link ClusterAccounts#awaitCurrent}. */
+  public void awaitCurrent() {
+    cluster.awaitCurrent();
+  }
+
   /** Returns the sessions of the web console. */
   public ConsoleSessions sessions() {
     return authenticator.sessions().orElseThrow();

@@ -53,11 +53,11 @@ public final class GeneratedKey {
   }
 
   /**
-   * Reads the key again. Called by one thread at a time.
+   * Reads the key again.
    *
    * @param create whether a missing key is created
    */
-  public void refresh(boolean create) {
+  public synchronized void refresh(boolean create) {
     try {
       Optional<byte[]> stored = secrets.get(name);
       if (stored.isEmpty() && create) {

@@ -56,6 +56,8 @@ public final class HttpCall {
   private Optional<HeapReservation> heap = Optional.empty();
   private long heldBytes = UNRESERVED_BYTES;
 
+  private Runnable beforeSuccess = () -> {};
+
   HttpCall(
       ServiceRequestContext context,
       HttpRequest request,
@@ -180,7 +182,13 @@ public final class HttpCall {
 
   /** Sends a small JSON document. */
   public void json(HttpStatus status, Json.Value content) throws IOException {
+    beforeSuccess.run();
     answer(ResponseHeaders.builder(status), MediaType.JSON_UTF_8, bytes(content));
+  }
+
+  /** Sets an action that runs before the response begins, unless the request fails. */
+  public void beforeSuccess(Runnable action) {
+    beforeSuccess = action;
   }
 
   private void answer(ResponseHeadersBuilder headers, MediaType type, byte[] bytes) {
@@ -242,6 +250,7 @@ public final class HttpCall {
    * @param length length of the body in bytes, if known
    */
   public OutputStream stream(MediaType type, OptionalLong length) {
+    beforeSuccess.run();
     HttpResponseWriter writer = HttpResponse.streaming();
     ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK).contentType(type);
     length.ifPresent(headers::contentLength);

@@ -20,6 +20,7 @@ import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.query.WaitEstimates;
+import io.mailraft.queue.replica.ChangeBarrier;
 import io.mailraft.queue.replica.ReplicaFreshness;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.security.account.Account;
@@ -90,6 +91,10 @@ public final class QueueAccess {
 
   ReplicaFreshness freshness() {
     return queue.freshness();
+  }
+
+  ChangeBarrier changes() {
+    return queue.changes();
   }
 
   /**

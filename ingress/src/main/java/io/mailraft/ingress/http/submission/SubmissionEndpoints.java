@@ -31,7 +31,8 @@ public record SubmissionEndpoints(
   /**
    * Returns a service that runs a call. Until the node has joined its cluster and loaded its zones,
    * the service responds with 503. A change begins only when the data of this node is current, and
-   * the response to a read is marked if the data can be outdated (I14).
+   * the response to a read is marked if the data can be outdated (I14). A change is confirmed when
+   * all nodes use it (I10).
    *
    * @param right right that a client needs for the call
    */
@@ -48,6 +49,7 @@ public record SubmissionEndpoints(
           access.check(exchange, right);
           if (right == AccessRight.OPERATE) {
             access.freshness().catchUp();
+            exchange.beforeSuccess(access.changes()::awaitAllNodes);
           } else if (right == AccessRight.READ) {
             access.freshness().outdatedReason().ifPresent(exchange::markOutdated);
           }
