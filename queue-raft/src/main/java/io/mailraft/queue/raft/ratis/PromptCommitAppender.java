@@ -50,9 +50,8 @@ final class PromptCommitAppender extends GrpcLogAppender {
   }
 
   FollowerProgress progress() {
-    // After a lost acknowledgement, only the commit index shows that the follower has an entry.
-    long index = Math.max(getFollower().getMatchIndex(), getFollower().getCommitIndex());
-    return new FollowerProgress(getFollowerId().toString(), index, snapshotChunks, sendsSnapshot);
+    return new FollowerProgress(
+        getFollowerId().toString(), getFollower().getMatchIndex(), snapshotChunks, sendsSnapshot);
   }
 
   /** Reports an index as committed as soon as the follower has its entry. */
@@ -73,6 +72,14 @@ final class PromptCommitAppender extends GrpcLogAppender {
         && getRaftLog().getLastCommittedIndex() >= requestedIndex
         && getFollower().getNextIndex() >= getRaftLog().getNextIndex()
         && !hasPendingDataRequests();
+  }
+
+  /**
+   * Counts the entries that the follower has committed as acknowledged. It would reject them if
+   * they were sent again. Without this, a new member of an idle group may never count as caught up.
+   */
+  private void acknowledgeCommitted() {
+    var _ = getFollower().updateMatchIndex(getFollower().getCommitIndex());
   }
 
   private void resendIfAcknowledgementLost() {
@@ -96,6 +103,7 @@ final class PromptCommitAppender extends GrpcLogAppender {
   public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
       throws RaftLogIOException {
     sendsSnapshot = false;
+    acknowledgeCommitted();
     resendIfAcknowledgementLost();
     AppendEntriesRequestProto request =
         super.newAppendEntriesRequest(callId, heartbeat || hasUnsentCommit());

@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -217,14 +218,15 @@ final class ScheduledCluster implements AutoCloseable {
   private boolean tryChange(RaftHost leader, Set<String> voters) {
     GroupMembers now = leader.group(GROUP).members().orElseThrow();
     if (now.committed() && !now.nodes().equals(voters)) {
-      try {
-        leader.changeMembers(
-            GROUP,
-            now.nodes(),
-            voters.stream().flatMap(node -> members.member(node).stream()).toList());
-      } catch (IOException _) {
-        return false; // The next leader gets the request again.
-      }
+      List<Member> next = voters.stream().flatMap(node -> members.member(node).stream()).toList();
+      FutureTask<Boolean> change =
+          new FutureTask<>(
+              () -> {
+                leader.changeMembers(GROUP, now.nodes(), next);
+                return true;
+              });
+      // After a failure, the next leader gets the request again. A change can also hang.
+      Uninterruptibles.joinUninterruptibly(Thread.startVirtualThread(change), TestTimeout.MAX);
     }
     return now.committed() && now.nodes().equals(voters);
   }
