@@ -162,7 +162,8 @@ public final class SickNodeCheck {
                   .formatted(seconds(slowest), leaveMax.toSeconds())));
     }
     if (!suspects.isEmpty() && !named && !cause.equals(REPAIRABLE)) {
-      findings.add(finding(Check.NAMED, "the status of the other nodes does not show " + cause));
+      String missing = cause.isEmpty() ? "a fault" : cause;
+      findings.add(finding(Check.NAMED, "the status of the other nodes does not show " + missing));
     }
     if (!blamed.isEmpty()) {
       findings.add(finding(Check.HEALTHY, "nodes without the fault were reported: " + blamed));

@@ -65,8 +65,8 @@ public final class PeerFirewall {
   }
 
   private void dropArriving(String node, int port, String peer, int peerPort) throws IOException {
-    String rule = "ip saddr %s tcp sport %d tcp dport %d drop";
-    add(node, chain(rule.formatted(network.address(peer), peerPort, port)));
+    String from = network.address(peer);
+    add(node, chain("ip saddr %s tcp sport %d tcp dport %d drop".formatted(from, peerPort, port)));
   }
 
   /** Drops longer packets between a node and all other nodes, without an ICMP message. */
