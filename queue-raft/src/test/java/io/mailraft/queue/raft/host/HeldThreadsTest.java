@@ -8,13 +8,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@link HeldThreads} with all patches. */
+/** Runs {@link HeldThreadTrials} with all patches. */
 @InTier(Tier.ENUMERATION)
 class HeldThreadsTest {
   @Test
   void i1_i8_no_held_thread_loses_a_record_or_stops_the_group(@TempDir Path directory)
       throws Exception {
-    RatisBuild.Result result = new RatisBuild(directory).run(HeldThreads.class.getName());
+    RatisBuild.Result result = new RatisBuild(directory).run(HeldThreadTrials.class.getName());
 
     System.out.print(result.output());
     assertThat(result.status()).as("status of the trials; see the output of this test").isZero();

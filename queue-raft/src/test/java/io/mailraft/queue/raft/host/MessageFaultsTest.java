@@ -46,7 +46,7 @@ class MessageFaultsTest {
    * @param size number of the first members
    * @param subject node whose messages get the fault
    */
-  private record Story(String name, int size, int subject, Step before, Step procedure) {}
+  private record Scenario(String name, int size, int subject, Step before, Step procedure) {}
 
   private record Point(RaftMessage.Kind kind, Moment moment) {}
 
@@ -54,13 +54,13 @@ class MessageFaultsTest {
 
   @Test
   void founding() throws Exception {
-    enumerate(new Story("founding", 3, 1, _ -> {}, ScheduledCluster::found));
+    enumerate(new Scenario("founding", 3, 1, _ -> {}, ScheduledCluster::found));
   }
 
   @Test
   void join() throws Exception {
     enumerate(
-        new Story(
+        new Scenario(
             "join",
             1,
             2,
@@ -74,7 +74,7 @@ class MessageFaultsTest {
   @Test
   void replace() throws Exception {
     enumerate(
-        new Story(
+        new Scenario(
             "replace",
             3,
             4,
@@ -90,7 +90,7 @@ class MessageFaultsTest {
   @ValueSource(ints = {2, 3})
   void remove(int size) throws Exception {
     enumerate(
-        new Story(
+        new Scenario(
             "remove one of " + size,
             size,
             1,
@@ -104,7 +104,7 @@ class MessageFaultsTest {
   @Test
   void rejoin() throws Exception {
     enumerate(
-        new Story(
+        new Scenario(
             "rejoin",
             3,
             3,
@@ -118,7 +118,7 @@ class MessageFaultsTest {
   @Test
   void snapshot() throws Exception {
     enumerate(
-        new Story(
+        new Scenario(
             "snapshot",
             3,
             3,
@@ -129,7 +129,7 @@ class MessageFaultsTest {
   @Test
   void transfer() throws Exception {
     enumerate(
-        new Story(
+        new Scenario(
             "transfer",
             3,
             2,
@@ -169,9 +169,9 @@ class MessageFaultsTest {
         });
   }
 
-  private void enumerate(Story story) throws Exception {
+  private void enumerate(Scenario scenario) throws Exception {
     Set<Point> points = ConcurrentHashMap.newKeySet();
-    play(story, (_, message) -> points.add(new Point(message.kind(), message.moment())));
+    play(scenario, (_, message) -> points.add(new Point(message.kind(), message.moment())));
     Map<String, Callable<Boolean>> trials = new HashMap<>();
     for (Point point : points) {
       for (Fault fault : Fault.values()) {
@@ -181,17 +181,18 @@ class MessageFaultsTest {
                 && (fault == Fault.KILL_SENDER || fault == Fault.KILL_RECEIVER);
         if (!isRedundant) {
           trials.put(
-              point.kind() + "-" + point.moment() + "-" + fault, () -> trial(story, point, fault));
+              point.kind() + "-" + point.moment() + "-" + fault,
+              () -> trial(scenario, point, fault));
         }
       }
     }
-    Trials.run(story.name(), trials);
+    Trials.run(scenario.name(), trials);
   }
 
-  private boolean trial(Story story, Point point, Fault fault) throws Exception {
+  private boolean trial(Scenario scenario, Point point, Fault fault) throws Exception {
     AtomicBoolean isReached = new AtomicBoolean();
     play(
-        story,
+        scenario,
         (cluster, message) -> {
           if (point.equals(new Point(message.kind(), message.moment()))
               && isReached.compareAndSet(false, true)) {
@@ -206,17 +207,17 @@ class MessageFaultsTest {
     return isReached.get();
   }
 
-  private void play(Story story, BiConsumer<ScheduledCluster, RaftMessage> onMessage)
+  private void play(Scenario scenario, BiConsumer<ScheduledCluster, RaftMessage> onMessage)
       throws Exception {
     try (ScheduledCluster cluster =
-        new ScheduledCluster(directory, story.size(), ELECTION_TIMEOUT)) {
-      story.before().run(cluster);
+        new ScheduledCluster(directory, scenario.size(), ELECTION_TIMEOUT)) {
+      scenario.before().run(cluster);
       AtomicInteger inFault = new AtomicInteger();
       cluster.filter(
           message -> {
             inFault.incrementAndGet();
             try {
-              if (message.involves(cluster.node(story.subject()))) {
+              if (message.involves(cluster.node(scenario.subject()))) {
                 onMessage.accept(cluster, message);
               }
               return true;
@@ -224,7 +225,7 @@ class MessageFaultsTest {
               inFault.decrementAndGet();
             }
           });
-      story.procedure().run(cluster);
+      scenario.procedure().run(cluster);
       cluster.verify();
       cluster.filter(_ -> true);
       TestCluster.await("end of the fault", () -> inFault.get() == 0);

@@ -45,7 +45,7 @@ final class MessageFilter implements ServerInterceptor {
         }
       }
 
-      /** A call with a single request is handled here. */
+      // A call with a single request is handled here.
       @Override
       public void onHalfClose() {
         if (!isDropped || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {

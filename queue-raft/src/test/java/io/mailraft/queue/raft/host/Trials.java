@@ -27,7 +27,7 @@ final class Trials {
    *
    * @param trials by name; each returns whether it has reached the point of its fault
    */
-  static void run(String story, Map<String, Callable<Boolean>> trials) {
+  static void run(String scenario, Map<String, Callable<Boolean>> trials) {
     List<String> names =
         trials.keySet().stream()
             .filter(name -> name.contains(System.getProperty(ONLY, "")))
@@ -44,14 +44,14 @@ final class Trials {
                   missed.add(name);
                 }
               } catch (Exception | AssertionError e) {
-                LOG.error("trial failed story={} trial={}", story, name, e);
+                LOG.error("trial failed scenario={} trial={}", scenario, name, e);
                 failures.add(name + ": " + e);
               }
             });
       }
     }
-    assertThat(failures).as("failed trials of %s", story).isEmpty();
-    LOG.info("trials passed story={} trials={} missed={}", story, names.size(), missed);
+    assertThat(failures).as("failed trials of %s", scenario).isEmpty();
+    LOG.info("trials passed scenario={} trials={} missed={}", scenario, names.size(), missed);
     // Some points of the first run depend on timing, such as an additional election.
     assertThat(missed.size() * 2)
         .as("most of %s reach their point", names)

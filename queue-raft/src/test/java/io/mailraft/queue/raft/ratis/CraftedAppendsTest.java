@@ -149,6 +149,23 @@ class CraftedAppendsTest {
     assertThat(votesForThird(append, 1)).isTrue();
   }
 
+  @Test
+  void i14_a_log_that_is_longer_than_an_installed_snapshot_continues() throws IOException {
+    disk.complete(true);
+    AppendEntriesRequestProto first = firstEntry(1, List.of(FOLLOWER, LEADER, "third"));
+    AppendEntriesRequestProto second =
+        first.toBuilder()
+            .setPreviousLog(TermIndexProto.newBuilder().setTerm(1).setIndex(0))
+            .setEntries(0, first.getEntries(0).toBuilder().setIndex(1))
+            .build();
+    var _ = server.appendEntries(first);
+    var _ = server.appendEntries(second);
+
+    var _ = replica.getRaftLog().onSnapshotInstalled(0).join();
+
+    assertThat(server.appendEntries(second).getMatchIndex()).isOne();
+  }
+
   private boolean votesForThird(AppendEntriesRequestProto known, long lastIndex)
       throws IOException {
     return server

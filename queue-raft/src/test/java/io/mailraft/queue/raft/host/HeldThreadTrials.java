@@ -30,12 +30,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Stories in which the leader changes while a thread of node 1 is held, at each method of Ratis in
- * turn (I1, I8). They need the classes of a {@link RatisBuild}, so {@link HeldThreadsTest} runs
+ * Scenarios in which the leader changes while a thread of node 1 is held, at each method of Ratis
+ * in turn (I1, I8). They need the classes of a {@link RatisBuild}, so {@link HeldThreadsTest} runs
  * them in another process.
  */
 @InTier(Tier.ENUMERATION)
-class HeldThreads {
+class HeldThreadTrials {
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(600);
 
   /** Longest wait for a step that the held thread can prevent, because it has a lock. */
@@ -145,17 +145,17 @@ class HeldThreads {
         "end of a step", () -> System.nanoTime() - end >= 0 || condition.getAsBoolean());
   }
 
-  private void enumerate(String name, int leader, BiConsumer<ScheduledCluster, Hold> story)
+  private void enumerate(String name, int leader, BiConsumer<ScheduledCluster, Hold> scenario)
       throws IOException {
     Map<String, Callable<Boolean>> trials = new HashMap<>();
-    for (String point : play(leader, story, "")) {
-      trials.put(point, () -> play(leader, story, point).contains(point));
+    for (String point : play(leader, scenario, "")) {
+      trials.put(point, () -> play(leader, scenario, point).contains(point));
     }
     Trials.run(name, trials);
   }
 
   /** Returns the points that node 1 has reached. */
-  private Set<String> play(int leader, BiConsumer<ScheduledCluster, Hold> story, String point)
+  private Set<String> play(int leader, BiConsumer<ScheduledCluster, Hold> scenario, String point)
       throws IOException {
     try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, ELECTION_TIMEOUT)) {
       cluster.found();
@@ -163,7 +163,7 @@ class HeldThreads {
       cluster.verify();
       Hold hold = new Hold(cluster.node(1), point);
       try {
-        story.accept(cluster, hold);
+        scenario.accept(cluster, hold);
       } finally {
         hold.released.complete(true);
       }
