@@ -177,7 +177,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for {{ $labels.group }}"
           description: The node cannot store mail in this group, or its replica is behind the leader. New connections have not helped.
-          remedy: "\"mailraft status\" shows what waits. Check the disk of the node, and the network between the nodes."
+          remedy: "\"mailraft status\" shows the cause. Check the disk of the node, and the network between the nodes."
           runbook: docs/operate/alerts/group-stalled.md
 
       - alert: MailraftCommitsSlow

@@ -302,6 +302,7 @@ public final class ClaimReceiver
         Attach.newBuilder()
             .setNode(lease.node())
             .setEpoch(lease.epoch())
+            .setGeneration(generation)
             .putAllWanted(demand())
             .addAllLimits(limits.values());
     changes.clear();

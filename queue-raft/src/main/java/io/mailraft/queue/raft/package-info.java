@@ -20,12 +20,10 @@
  *
  * <p>A node does not vote if another node that is up would reject its storage ({@code
  * StorageRegistration}). A vote is on disk before it is sent ({@code VoteFile}). A follower commits
- * only entries that it knows to be the leader's ({@code RaftPortFilter}). Any majority can elect a
- * node that has all committed entries: also members with an empty log ({@code RaftPortFilter}), as
- * soon as they are reachable again ({@code PeerConnections}), and if requests of the last leader
- * never ended ({@code StuckFollowerWorkaround}). An entry is committed even if its acknowledgements
- * are lost with their connections ({@code PromptCommitAppender}). A follower acknowledges only
- * entries on its disk, also if the leader repeats some ({@code OverlappingAppends}).
+ * only entries that it knows to be the leader's, and acknowledges only entries on its disk. Any
+ * majority can elect a node that has all committed entries. An entry is committed even if its
+ * acknowledgements are lost. Ratis needs corrections for this
+ * (docs/internals/library-corrections.md).
  *
  * <h2>Threads</h2>
  *

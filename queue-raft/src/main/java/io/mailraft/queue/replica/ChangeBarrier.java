@@ -4,6 +4,7 @@ import io.mailraft.api.link.ChangeQuestion;
 import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.peer.PeerService;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -67,10 +68,17 @@ public final class ChangeBarrier {
     Map<String, CompletableFuture<?>> answers = new HashMap<>();
     for (NodeRecord node : replicas.control().current().nodes().values()) {
       if (node.live() && !overdue.containsKey(node.name())) {
-        answers.put(node.name(), replicas.peerService(node.name()).ask(question));
+        answers.put(node.name(), ask(node.name(), question));
       }
     }
     answers.forEach((node, answer) -> await(node, answer, deadlineNanos));
+  }
+
+  /** Asks twice, because the connection to a healthy node can be replaced at this moment. */
+  private CompletableFuture<NodeAnswer> ask(String node, NodeQuestion question) {
+    PeerService peer = replicas.peerService(node);
+    return peer.ask(question)
+        .exceptionallyComposeAsync(_ -> peer.ask(question), Thread::startVirtualThread);
   }
 
   private void await(String node, CompletableFuture<?> answer, long deadlineNanos) {
@@ -79,7 +87,10 @@ public final class ChangeBarrier {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
-      LOG.debug("change confirmed without an answer node={}", node, e);
+      LOG.warn(
+          "change confirmed without an answer of a node node={} error=\"{}\"",
+          node,
+          e.getMessage());
     } catch (TimeoutException e) {
       if (overdue.putIfAbsent(node, answer) == null) {
         LOG.warn(

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -44,7 +45,16 @@ public final class LocalPeer implements PeerService {
   private final Consumer<RequestSlots> sends;
   private final Consumer<RequestQuota> quotas;
   private final ReplicaReads reads;
+  private final Map<Subscriber, SubscriptionOrder> orders = new ConcurrentHashMap<>();
   private volatile Optional<NodeRequests> requests = Optional.empty();
+
+  private record Subscriber(int group, int node) {}
+
+  /** Newest subscription of a node to a shard. Guarded by its own lock. */
+  private static final class SubscriptionOrder {
+    private long epoch;
+    private long generation;
+  }
 
   /**
    * @param groups the control group, then the shards; can grow, like the next two lists
@@ -144,6 +154,26 @@ public final class LocalPeer implements PeerService {
     if (group > shards.size()) {
       return CompletableFuture.failedFuture(notOpen(group));
     }
+    SubscriptionOrder order =
+        orders.computeIfAbsent(
+            new Subscriber(group, request.getNode()), _ -> new SubscriptionOrder());
+    synchronized (order) {
+      // A replaced connection can deliver its request late. The shard would then requeue the claims
+      // of the newer subscription, while the node delivers them (I4).
+      if (request.getEpoch() == order.epoch && request.getGeneration() < order.generation) {
+        return CompletableFuture.failedFuture(
+            new IllegalArgumentException("the node has a newer subscription"));
+      }
+      if (request.getEpoch() >= order.epoch) {
+        order.epoch = request.getEpoch();
+        order.generation = request.getGeneration();
+      }
+      return attach(group, request, receiver);
+    }
+  }
+
+  private CompletableFuture<ClaimSubscription> attach(
+      int group, Attach request, ClaimListener receiver) {
     return shards
         .get(group - 1)
         .attach(

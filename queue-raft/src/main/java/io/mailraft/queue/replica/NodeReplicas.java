@@ -217,8 +217,8 @@ public final class NodeReplicas implements AutoCloseable {
     faults.watch(FaultCause.LINK_CUT, cutLinks::check);
     progress = new ProgressWatch(this, cluster.electionTimeout());
     reports.addListener((_, report, _) -> progress.onReport(report));
-    faults.watch(FaultCause.NO_COMMITS, progress::missingCommits);
-    faults.watch(FaultCause.REPLICA_BEHIND, progress::laggingReplicas);
+    faults.watch(FaultCause.NO_COMMITS, () -> unexplained(progress.missingCommits()));
+    faults.watch(FaultCause.REPLICA_BEHIND, () -> unexplained(progress.laggingReplicas()));
     ReplicaDifferences differences = new ReplicaDifferences();
     faults.watch(FaultCause.REPLICAS_DIFFER, () -> differences.check(self, reports.all()));
     updateClockMembers();
@@ -684,6 +684,11 @@ public final class NodeReplicas implements AutoCloseable {
         return;
       }
     }
+  }
+
+  /** Hides a lack of progress if another fault, such as a hung disk, names its cause. */
+  private Optional<String> unexplained(Optional<String> effect) {
+    return effect.filter(_ -> faults.transferredWork().compareTo(TransferredWork.LEADERSHIP) <= 0);
   }
 
   public ProgressWatch progress() {

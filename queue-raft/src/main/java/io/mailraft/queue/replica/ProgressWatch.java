@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * ages: of records without a commit, of the lag of the replica, and of claims that were not read.
  *
  * <p>At the limit, the node connects to the leader again and takes no claims. At twice the limit,
- * it has a fault. Thread-safe; no method blocks.
+ * it has a fault. Missing commits get three times the limit, because the leader is replaced first.
+ * Thread-safe; no method blocks.
  */
 public final class ProgressWatch {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressWatch.class);
@@ -201,8 +202,8 @@ public final class ProgressWatch {
       isBehind = isLed() && !lag.isClose() && (isBehind || lag.age().compareTo(faultAge) >= 0);
       Optional<String> noCommits =
           text(
-              commitAge.compareTo(faultAge) >= 0,
-              "%s has stored nothing for this node for %d s",
+              commitAge.compareTo(faultAge.plus(limit)) >= 0,
+              "this node could not write to %s for %d s",
               commitAge);
       Optional<String> lagging =
           text(
@@ -240,7 +241,7 @@ public final class ProgressWatch {
     private void reviewCommits(Duration step) {
       boolean wasStalled = isStalled();
       long present = client.answers();
-      if (present != answers) {
+      if (present != answers || (number > 0 && replicas.availability().isOut(number - 1))) {
         answers = present;
         commitAge = Duration.ZERO;
       } else if ((client.waiting() > 0 || commitAge.isPositive()) && group.leader().isPresent()) {

@@ -2,17 +2,25 @@ package io.mailraft.queue.replica;
 
 import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.link.Attach;
+import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.Sink;
 import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.peer.PeerClient;
+import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.raft.RatisHooks;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.junit.jupiter.api.Test;
@@ -98,6 +106,39 @@ class ProgressWatchTest {
         QueueCluster.submit(cluster.queue(leader), QueueCluster.body(MESSAGE_BYTES), 1);
 
         await("delivery", () -> cluster.delivered() == 1);
+      }
+    }
+  }
+
+  @Test
+  void i4_a_late_subscription_from_a_replaced_connection_is_rejected() throws Exception {
+    try (QueueCluster cluster =
+        new QueueCluster(directory, 2, 1).leaseTerm(Duration.ofMinutes(1)).startAll()) {
+      String leader = cluster.leader(SHARD);
+      String node = cluster.notLeading(SHARD);
+      cluster.queue(leader).setZoneDemand(QueueCluster.ZONE, 0);
+      QueueCluster.submit(cluster.queue(node), QueueCluster.body(10), 2000);
+      await("claims", () -> !cluster.sink(node).held().isEmpty());
+      NodeRecord lease = cluster.queue(node).cluster().node(node).orElseThrow();
+      Attach late = Attach.newBuilder().setNode(lease.number()).setEpoch(lease.epoch()).build();
+      PeerService.ClaimListener unused =
+          new PeerService.ClaimListener() {
+            @Override
+            public void claims(ClaimDeliveries claims, long index) {}
+
+            @Override
+            public void lost() {}
+          };
+
+      try (PeerClient old =
+          new PeerClient(
+              node,
+              cluster.settings(node).cluster().name(),
+              leader,
+              Objects.requireNonNull(cluster.peers().get(leader)),
+              Optional.empty())) {
+        assertThatThrownBy(() -> old.subscribe(1, late, unused).join())
+            .hasMessageContaining("newer subscription");
       }
     }
   }

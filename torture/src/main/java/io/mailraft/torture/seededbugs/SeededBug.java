@@ -130,8 +130,9 @@ public enum SeededBug {
       Edit.atStart("isRequested", code -> code.iconst_0().ireturn())),
   /** A sick node keeps the groups that it leads. */
   KEEP_LEADERSHIP(
-      "io.mailraft.queue.replica.LeadershipPlacement",
-      Edit.atStart("review", CodeBuilder::return_)),
+      "io.mailraft.queue.raft.host.LeadershipTransfer",
+      Edit.atStart("isReady", code -> code.iconst_0().ireturn()),
+      Edit.atStart("requestElection", code -> code.iconst_1().ireturn())),
   /** A node that cannot reach a receiver defers the mail instead of handing it over. */
   NO_HANDOVER(
       "io.mailraft.delivery.schedule.Handovers",

@@ -12,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,25 +29,44 @@ final class ReplicationWatch {
 
   // Times are counted in reviews, so that a pause of this process does not look like a stall.
   private static final int RECONNECT_REVIEWS = 3;
-  private static final int RECONNECT_REVIEWS_MAX = 96;
   private static final int GIVE_UP_REVIEWS = 7;
-  private static final int GIVE_UP_REVIEWS_MAX = 112;
-  private static final int FORGET_REVIEWS = 600;
+  private static final int LIMIT_REVIEWS_MAX = 120;
+  private static final int FORGET_REVIEWS = 60;
 
-  /** Work that waits, and the reviews since its last progress. */
+  /** Work that waits. */
   private static final class Stall {
     private long position;
     private int reviews;
-    private int limit;
-    private long lastAction;
 
-    Stall(int limit) {
-      this.limit = limit;
-    }
-
-    void update(boolean waits, long present) {
+    /** Returns the number of reviews since the last progress. */
+    int update(boolean waits, long present) {
       reviews = waits && present == position ? reviews + 1 : 0;
       position = present;
+      return reviews;
+    }
+  }
+
+  /** Limit of a reaction, which doubles with each use until it has not been needed for a while. */
+  private final class Backoff {
+    private final int first;
+    private int limit;
+    private long lastUse;
+
+    Backoff(int first) {
+      this.first = first;
+      this.limit = first;
+    }
+
+    boolean tryUse(int stalledReviews) {
+      if (reviews - lastUse > FORGET_REVIEWS + 2L * limit) {
+        limit = first;
+      }
+      if (Math.min(stalledReviews, reviews - lastUse) < limit) {
+        return false;
+      }
+      lastUse = reviews;
+      limit = Math.min(2 * limit, LIMIT_REVIEWS_MAX);
+      return true;
     }
   }
 
@@ -58,6 +76,8 @@ final class ReplicationWatch {
   private final LogAppenders appenders;
   private final Map<Follower, Stall> followers = new HashMap<>();
   private final Map<String, Stall> groups = new HashMap<>();
+  private final Map<String, Backoff> reconnectsByNode = new HashMap<>();
+  private final Map<String, Backoff> electionsByGroup = new HashMap<>();
   private long reviews;
 
   ReplicationWatch(PeerConnections connections, LogAppenders appenders) {
@@ -73,7 +93,7 @@ final class ReplicationWatch {
   void review(List<GroupReplica> replicas) {
     reviews++;
     Set<Follower> present = new HashSet<>();
-    Set<String> stalled = new TreeSet<>();
+    Map<String, Integer> stalled = new HashMap<>();
     Set<String> copying = new HashSet<>();
     for (GroupReplica replica : replicas) {
       RaftServer.Division division = replica.division().orElseThrow();
@@ -83,40 +103,34 @@ final class ReplicationWatch {
         present.add(follower);
         if (each.copiesSnapshot()) {
           copying.add(each.node());
-        } else if (needsConnection(follower, each, division.getRaftLog().getFlushIndex())) {
-          stalled.add(each.node());
         }
+        boolean waits =
+            !each.copiesSnapshot() && each.index() < division.getRaftLog().getFlushIndex();
+        Stall stall = followers.computeIfAbsent(follower, _ -> new Stall());
+        stalled.merge(each.node(), stall.update(waits, each.index()), Math::max);
       }
       reviewGroup(replica, division, progress);
     }
     followers.keySet().retainAll(present);
     // All groups share the connections, and a snapshot would start again. It has its own timeout.
-    stalled.removeAll(copying);
-    stalled.forEach(connections::reconnect);
+    stalled.keySet().removeAll(copying);
+    stalled.forEach(this::reviewConnections);
   }
 
-  private boolean needsConnection(Follower follower, FollowerProgress progress, long logEnd) {
-    Stall stall = followers.computeIfAbsent(follower, _ -> new Stall(RECONNECT_REVIEWS));
-    stall.update(progress.index() < logEnd, progress.index());
-    if (stall.reviews == 0) {
-      stall.limit = RECONNECT_REVIEWS;
+  private void reviewConnections(String node, int stalledReviews) {
+    if (reconnectsByNode
+        .computeIfAbsent(node, _ -> new Backoff(RECONNECT_REVIEWS))
+        .tryUse(stalledReviews)) {
+      if (stalledReviews == RECONNECT_REVIEWS) {
+        LOG.info("follower stores no entries, connecting again node={}", node);
+      }
+      connections.reconnect(node);
     }
-    if (stall.reviews < stall.limit) {
-      return false;
-    }
-    if (stall.limit == RECONNECT_REVIEWS) {
-      LOG.info(
-          "follower stores no entries, connecting again group={} node={}",
-          follower.group(),
-          follower.node());
-    }
-    stall.limit += Math.min(stall.limit, RECONNECT_REVIEWS_MAX);
-    return true;
   }
 
   private void reviewGroup(
       GroupReplica replica, RaftServer.Division division, List<FollowerProgress> progress) {
-    Stall stall = groups.computeIfAbsent(replica.name(), _ -> new Stall(GIVE_UP_REVIEWS));
+    Stall stall = groups.computeIfAbsent(replica.name(), _ -> new Stall());
     long logEnd = division.getRaftLog().getFlushIndex();
     long applied = replica.applied().index();
     // The majority can depend on a follower that still catches up.
@@ -124,15 +138,10 @@ final class ReplicationWatch {
         logEnd > replica.committedIndex()
             ? progress.stream().mapToLong(each -> each.index() + each.snapshotChunks()).sum()
             : 0;
-    stall.update(
-        !progress.isEmpty() && (logEnd > applied || replica.hasOpenRecords()), applied + copied);
-    if (reviews - stall.lastAction > FORGET_REVIEWS) {
-      stall.limit = GIVE_UP_REVIEWS;
-    }
-    if (stall.reviews >= stall.limit) {
-      stall.reviews = 0;
-      stall.lastAction = reviews;
-      stall.limit = Math.min(2 * stall.limit, GIVE_UP_REVIEWS_MAX);
+    boolean waits = !progress.isEmpty() && (logEnd > applied || replica.hasOpenRecords());
+    Backoff backoff =
+        electionsByGroup.computeIfAbsent(replica.name(), _ -> new Backoff(GIVE_UP_REVIEWS));
+    if (backoff.tryUse(stall.update(waits, applied + copied))) {
       LOG.warn(
           RaftHost.STALL,
           "group has stalled, giving up its leadership group={} state=\"{}\"",
