@@ -113,7 +113,7 @@ public final class SickNodeCheck {
         // Different settings are a notice, not a fault.
         if (status.getNoticesList().stream()
                 .anyMatch(notice -> notice.startsWith(cause) && notice.contains(node.getName()))
-            || (cause.equals(NOT_LIVE) && !node.getLive())) {
+            || ((cause.equals(NOT_LIVE) || cause.isEmpty()) && !node.getLive())) {
           namedNanos.putIfAbsent(node.getName() + ":" + cause, nanos);
           named = true;
         }

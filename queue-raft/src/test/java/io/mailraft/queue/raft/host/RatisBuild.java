@@ -182,7 +182,7 @@ public final class RatisBuild {
         .getFailures()
         .forEach(failure -> System.out.println("test failed: " + failure.getException()));
     int status = summary.getTestsSucceededCount() > 0 ? 0 : 1;
-    System.exit(
-        summary.getTestsFailedCount() > 0 ? TEST_FAILED : status); // Threads of Ratis can hang.
+    // Threads of Ratis can hang, so the process would not end by itself.
+    System.exit(summary.getTestsFailedCount() > 0 ? TEST_FAILED : status);
   }
 }
