@@ -9,6 +9,7 @@ import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.raft.group.GroupReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -71,6 +72,7 @@ class LostReplyTest {
         former = pause.node.join();
         makeLeader(cluster, former.equals("n1") ? "n2" : "n1");
       }
+      TestCluster.await("reply", () -> !((GroupReplica) cluster.group(former)).hasOpenRecords());
       makeLeader(cluster, former);
 
       cluster.propose(TestCluster.token(2));

@@ -104,7 +104,7 @@ public final class SimulatedLeaders implements AutoCloseable {
                 .setLeaderTerm(term)
                 .setSnapshotChunk(
                     InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
-                        .setRequestId("snapshot")
+                        .setRequestId(UUID.randomUUID().toString())
                         .setRequestIndex(number)
                         .setTermIndex(TermIndexProto.newBuilder().setTerm(term).setIndex(1000)))
                 .build());

@@ -43,6 +43,8 @@ class HeldThreadTrials {
 
   @TempDir Path directory;
 
+  private Duration electionTimeout = ELECTION_TIMEOUT;
+
   /** Node 1 stands for election. Another node wins the next term, and node 1 stands again. */
   @Test
   void candidate() throws Exception {
@@ -82,6 +84,8 @@ class HeldThreadTrials {
   /** Node 1 appends an entry of node 2. Node 3 lacks the entry, and asks node 1 for its vote. */
   @Test
   void follower() throws Exception {
+    // Node 2 must still lead when the late acknowledgement arrives, also on a busy machine.
+    electionTimeout = STEP;
     enumerate(
         "follower",
         2,
@@ -92,12 +96,17 @@ class HeldThreadTrials {
                   message.kind() == Kind.ELECTION_REQUEST
                       || (message.kind().isVote() && message.involves(cluster.node(1)));
           hold.onlyIn(Kind.ENTRY);
+          // The entries of the new leader wait, and then replace the one of node 2 if they can.
           cluster.filter(
-              electsThird.or(message -> message.kind() == Kind.ENTRY && !message.involves(third)));
+              electsThird.or(
+                  message ->
+                      (message.from().equals(third) && !message.kind().isVote())
+                          ? hold.healed.join()
+                          : message.kind() == Kind.ENTRY && !message.involves(third)));
           hold.duringCommit(cluster, 2);
           requestElection(cluster, 2, 3);
           waitFor(
-              ELECTION_TIMEOUT,
+              STEP,
               () ->
                   cluster.group(third).flatMap(RaftGroupHandle::leader).equals(Optional.of(third)));
         });
@@ -157,19 +166,21 @@ class HeldThreadTrials {
   /** Returns the points that node 1 has reached. */
   private Set<String> play(int leader, BiConsumer<ScheduledCluster, Hold> scenario, String point)
       throws IOException {
-    try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, ELECTION_TIMEOUT)) {
+    try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, electionTimeout)) {
       cluster.found();
       cluster.makeLeader(cluster.node(leader));
       cluster.verify();
       Hold hold = new Hold(cluster.node(1), point);
       try {
         scenario.accept(cluster, hold);
-      } finally {
         hold.released.complete(true);
+        // The thread continues with its old view.
+        waitFor(ELECTION_TIMEOUT, () -> false);
+      } finally {
+        cluster.filter(_ -> true);
+        hold.released.complete(true);
+        hold.healed.complete(true);
       }
-      waitFor(
-          ELECTION_TIMEOUT.dividedBy(2), () -> false); // The thread continues with its old view.
-      cluster.filter(_ -> true);
       cluster.verify();
       cluster.makeLeader(cluster.node(1));
       assertThat(cluster.propose(cluster.node(1))).succeedsWithin(TestTimeout.MAX);
@@ -184,6 +195,7 @@ class HeldThreadTrials {
     private final String point;
     private final Set<String> reached = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> healed = new CompletableFuture<>();
     private Optional<Kind> request = Optional.empty();
 
     Hold(String node, String point) {

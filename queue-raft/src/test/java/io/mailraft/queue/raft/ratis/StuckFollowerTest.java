@@ -25,7 +25,10 @@ class StuckFollowerTest {
         assertThat(leader.append("n3", 1000, -1, leader.entry(1000, 0)).getResult())
             .isEqualTo(AppendResult.SUCCESS);
         // The earlier chunks are missing.
-        assertThat(leader.chunk("n3", 1000, 5)).failsWithin(20, TimeUnit.SECONDS);
+        assertThat(leader.chunk("n3", 1000, 5))
+            .failsWithin(20, TimeUnit.SECONDS)
+            .withThrowableThat()
+            .withMessageContaining("chunk index 5");
       }
       // n2 does not have the entry of n1, so only n1 can become leader.
       cluster.start("n2");
