@@ -688,7 +688,10 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Hides a lack of progress if another fault, such as a hung disk, names its cause. */
   private Optional<String> unexplained(Optional<String> effect) {
-    return effect.filter(_ -> faults.transferredWork().compareTo(TransferredWork.LEADERSHIP) <= 0);
+    return effect.filter(
+        _ ->
+            storageFailure.fault().isEmpty()
+                && faults.transferredWork().compareTo(TransferredWork.LEADERSHIP) <= 0);
   }
 
   public ProgressWatch progress() {
