@@ -281,6 +281,11 @@ public final class QueueBrowser {
     return sum;
   }
 
+  /** Returns the shards for counts, which must also work while no replica of a shard answers. */
+  private List<Shard> readableShards() {
+    return replicas.shards().stream().filter(shard -> group(shard).isReadable()).toList();
+  }
+
   /** Returns exact delivery counts of a zone. */
   public DeliveryCounts zone(String zone) {
     return zones().getOrDefault(zone, DeliveryCounts.ZERO);
@@ -289,7 +294,7 @@ public final class QueueBrowser {
   /** Returns exact delivery counts of a recipient domain, summed over all zones. */
   public DeliveryCounts domain(String domain) {
     DeliveryCounts sum = DeliveryCounts.ZERO;
-    for (Shard shard : replicas.shards()) {
+    for (Shard shard : readableShards()) {
       for (String zone : shard.zones().keySet()) {
         sum = sum.plus(shard.domain(zone, domain));
       }
@@ -305,7 +310,7 @@ public final class QueueBrowser {
    */
   public Map<String, DeliveryCounts> domains(String zone, String after, int limit) {
     TreeMap<String, DeliveryCounts> sum = new TreeMap<>(Comparator.naturalOrder());
-    for (Shard shard : replicas.shards()) {
+    for (Shard shard : readableShards()) {
       rows(shard)
           .domains(zone, after, limit)
           .forEach((domain, counts) -> sum.merge(domain, counts, DeliveryCounts::plus));
@@ -341,7 +346,7 @@ public final class QueueBrowser {
     int compared = Math.max(LANES_COMPARED, 4 * limit);
     int[] lanes = {0};
     Predicate<Lane> inZone = lane -> zone.isEmpty() || lane.zone().equals(zone);
-    for (Shard shard : replicas.shards()) {
+    for (Shard shard : readableShards()) {
       shard.forEachDomain(
           (lane, counts) -> {
             long deliveries = size.applyAsLong(counts);
@@ -358,7 +363,7 @@ public final class QueueBrowser {
     }
     Map<String, DeliveryCounts> domains = new HashMap<>();
     largest.forEach(candidate -> domains.put(candidate.domain(), DeliveryCounts.ZERO));
-    for (Shard shard : replicas.shards()) {
+    for (Shard shard : readableShards()) {
       shard.forEachDomain(
           (lane, counts) -> {
             if (inZone.test(lane)) {

@@ -131,7 +131,8 @@ final class QueueScan implements AutoCloseable {
   private QueueTally scan(long start) throws InterruptedException {
     long now = clock.millis();
     DeliverySelection wanted = DeliverySelection.of(selection, now);
-    SelectionWalk walk = new SelectionWalk(shards, wanted);
+    SelectionWalk walk =
+        new SelectionWalk(shards.stream().filter(RaftGroupHandle::isReadable).toList(), wanted);
     QueueTally tally = new QueueTally(now);
     Optional<DeliveryId> at = Optional.of(OrderedDeliveryReader.first());
     while (at.isPresent()) {

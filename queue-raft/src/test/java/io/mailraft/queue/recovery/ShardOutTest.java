@@ -63,6 +63,10 @@ final class ShardOutTest {
 
       cluster.stop("n1");
       await("no replica of shard-0", () -> !queue.zones().containsKey(WAITING));
+      // "mailraft top" needs these counts before it can name the shard.
+      assertThat(queue.browser().largestDomains(WAITING, DeliveryCounts::total, 4).domains())
+          .isEmpty();
+      assertThat(queue.scans().tally(Selection.getDefaultInstance(), TestTimeout.MAX)).isPresent();
       cluster.stop("n5");
       Queue restarted = cluster.start("n5");
       await("ready node", () -> restarted.notReadyReason().isEmpty());
