@@ -37,8 +37,11 @@ final class AccessRefusalTest {
             "f:1: hooks.http.a.url: 'http://<hidden>@a.example/'" + NO_CALL),
         Arguments.of(hook("url: \"not one\""), "f:1: hooks.http.a.url: 'not one'" + NO_CALL),
         Arguments.of(
-            hook("url: \"http://a.example\", timeout: 6m"),
-            "f:1: hooks.http.a.timeout: 6m is not in 10ms to 5m"),
+            hook("url: \"http://a.example\", timeout: 31s"),
+            "f:1: hooks.http.a.timeout: 31s is not in 10ms to 30s"),
+        Arguments.of(
+            "hooks: {checks: {a: {rspamd: \"http://a.example\", timeout: 31s}}}",
+            "f:1: hooks.checks.a.timeout: 31s is not in 1s to 30s"),
         // A hook can be removed from the document at any time, so it never protects a listener.
         Arguments.of(
             hook("url: \"http://a.example\"") + "\nsmtp: {listen: \"0.0.0.0:25\"}",

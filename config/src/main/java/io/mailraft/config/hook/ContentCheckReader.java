@@ -100,7 +100,11 @@ final class ContentCheckReader {
     }
     HookLimits limits =
         new HookLimits(
-            section.duration("timeout", TIMEOUT, Duration.ofSeconds(1), Duration.ofMinutes(5)),
+            section.duration(
+                "timeout",
+                TIMEOUT,
+                Duration.ofSeconds(1),
+                rspamd ? HookLimits.HTTP_TIMEOUT_MAX : HookLimits.TIMEOUT_MAX),
             section.integer("maxCalls", CALLS_MAX, 1, 1_000),
             section.word("onError", OnError.DEFER, OnError.class));
     ContentCheck check =

@@ -10,6 +10,13 @@ import java.time.Duration;
  * @param onError what happens to mail if a call fails or takes too long
  */
 public record HookLimits(Duration timeout, int maxCalls, OnError onError) {
+  static final Duration TIMEOUT_MAX = Duration.ofMinutes(5);
+
+  /**
+   * Highest timeout of an HTTP request. Its connection is silent until the answer arrives, and a
+   * firewall can forget it after this time.
+   */
+  static final Duration HTTP_TIMEOUT_MAX = Duration.ofSeconds(30);
 
   /** What happens to mail if a hook fails. */
   public enum OnError {

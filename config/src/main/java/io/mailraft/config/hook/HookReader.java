@@ -63,7 +63,8 @@ public final class HookReader {
   }
 
   private static PluginConfig plugin(String name, YamlSection section) {
-    return new PluginConfig(name, section.tree("settings"), limits(section));
+    return new PluginConfig(
+        name, section.tree("settings"), limits(section, HookLimits.TIMEOUT_MAX));
   }
 
   private static ScriptConfig script(String name, YamlSection section) {
@@ -103,7 +104,7 @@ public final class HookReader {
             .orElse(NO_URL),
         format,
         events,
-        limits(section),
+        limits(section, HookLimits.HTTP_TIMEOUT_MAX),
         SecretHeaders.read(
             section,
             format == Format.ZONEMTA && events.contains(Event.AUTH)
@@ -111,9 +112,9 @@ public final class HookReader {
                 : Set.of()));
   }
 
-  private static HookLimits limits(YamlSection section) {
+  private static HookLimits limits(YamlSection section, Duration timeoutMax) {
     return new HookLimits(
-        section.duration("timeout", TIMEOUT, Duration.ofMillis(10), Duration.ofMinutes(5)),
+        section.duration("timeout", TIMEOUT, Duration.ofMillis(10), timeoutMax),
         section.integer("maxCalls", CALLS_MAX, 1, 1_000),
         section.word("onError", OnError.DEFER, OnError.class));
   }

@@ -103,7 +103,8 @@ public final class WebhookReader {
                 section.selection("tags", FILTER_MAX, WebhookReader::tag)),
             section.integer("batch", BATCH, 1, 1_000),
             section.size("maxRequestBytes", REQUEST_BYTES, 1 << 10, 8 << 20),
-            section.duration("timeout", TIMEOUT, Duration.ofSeconds(1), Duration.ofSeconds(30)),
+            section.duration(
+                "timeout", TIMEOUT, Duration.ofSeconds(1), HookLimits.HTTP_TIMEOUT_MAX),
             section.list("allowedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
             SecretHeaders.read(section, OWN_HEADERS),
             format.headerFields(
