@@ -10,7 +10,6 @@ import io.mailraft.torture.application.Application;
 import io.mailraft.torture.application.ClusterClient;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
-import io.mailraft.torture.check.ElectionCheck;
 import io.mailraft.torture.check.LeadershipMonitor;
 import io.mailraft.torture.check.ReplicaCheck;
 import io.mailraft.torture.plan.FaultInjection;
@@ -207,7 +206,6 @@ final class Maintenance implements FaultInjector {
     for (NodeProcess node : cluster.nodes()) {
       DataFaults.empty(node.dataDirectory());
     }
-    ElectionCheck.markNewCluster(cluster.allNodes());
     cluster.prepareNewCluster(shards);
     cluster.startAll(timeouts.recovery());
     leadership.onNewCluster();

@@ -7,7 +7,6 @@ import io.mailraft.torture.application.ApplicationServers;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DisruptionLog;
-import io.mailraft.torture.check.ElectionCheck;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.check.Violations;
 import io.mailraft.torture.faults.CleanupStack;
@@ -34,6 +33,8 @@ import java.util.stream.Stream;
 
 /** Cluster, clients, receivers and fault injectors of a run. */
 final class TestBed implements AutoCloseable {
+  private static final String LOG_SETTINGS = "nodes-logback.xml";
+
   /** Short retry delays and timeouts, so that a sink that hangs does not block a node for long. */
   private static final String SINK_SETTINGS =
       "retry: [1s, 2s], commandTimeout: 10s, dataStartTimeout: 10s, dataBlockTimeout: 10s,"
@@ -132,9 +133,9 @@ final class TestBed implements AutoCloseable {
     List<String> all = new ArrayList<>(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"));
     Path agentDirectory = Files.createTempDirectory("mailraft-agent-");
     cleanupStack.push(() -> remove(agentDirectory));
-    Path settings = agentDirectory.resolve(ElectionCheck.SETTINGS);
-    try (InputStream in = TestBed.class.getResourceAsStream(ElectionCheck.SETTINGS)) {
-      Files.copy(Objects.requireNonNull(in, ElectionCheck.SETTINGS), settings);
+    Path settings = agentDirectory.resolve(LOG_SETTINGS);
+    try (InputStream in = TestBed.class.getResourceAsStream(LOG_SETTINGS)) {
+      Files.copy(Objects.requireNonNull(in, LOG_SETTINGS), settings);
     }
     all.add("-Dlogback.configurationFile=" + settings);
     if (options.seededBug().isPresent()) {

@@ -7,7 +7,6 @@ import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DeliveryCountReport;
 import io.mailraft.torture.check.DisruptionLog;
-import io.mailraft.torture.check.ElectionCheck;
 import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.check.FalseAlarmCheck;
 import io.mailraft.torture.check.LeadershipMonitor;
@@ -282,9 +281,9 @@ final class TortureRun {
       findings.addAll(result.findings());
     }
     long healedNanos = System.nanoTime();
-    List<CheckFailure> electionFindings = ElectionCheck.findings(cluster.allNodes());
-    findings.addAll(electionFindings);
-    if (electionFindings.isEmpty()) {
+    List<CheckFailure> raftViolations = raftViolations();
+    findings.addAll(raftViolations);
+    if (raftViolations.isEmpty()) {
       // A group with two leaders may never recover, so the run does not wait for it.
       findings.addAll(recovery.recover(mayHaveExited, dataLosses));
     }
@@ -370,9 +369,7 @@ final class TortureRun {
     for (NodeProcess node : cluster.allNodes()) {
       findings.addAll(LogCheck.findings(node));
     }
-    ElectionCheck.findings(cluster.allNodes()).stream()
-        .filter(finding -> !findings.contains(finding))
-        .forEach(findings::add);
+    raftViolations().stream().filter(finding -> !findings.contains(finding)).forEach(findings::add);
     findings.addAll(leakCheck.findings());
     findings.addAll(testBed.violations().findings());
     testBed.missingBug().ifPresent(findings::add);
@@ -392,5 +389,11 @@ final class TortureRun {
     synchronized (out) {
       out.accept(String.format(Locale.ROOT, "[%7.2f] %s", seconds, message));
     }
+  }
+
+  private List<CheckFailure> raftViolations() throws IOException {
+    return cluster.appends().violations().stream()
+        .map(violation -> new CheckFailure(Check.LEADERS, violation))
+        .toList();
   }
 }

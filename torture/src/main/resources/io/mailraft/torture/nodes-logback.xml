@@ -1,5 +1,5 @@
 <configuration>
-  <!-- Log settings of a normal node, and in addition the leader of each term (for ElectionCheck). -->
+  <!-- Log settings of a normal node, and in addition the leader of each term. -->
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>

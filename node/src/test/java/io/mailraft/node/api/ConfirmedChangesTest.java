@@ -12,6 +12,7 @@ import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.SmtpSender;
 import io.mailraft.node.rig.TestNode;
+import io.mailraft.queue.raft.RaftInvariants;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
@@ -36,6 +37,7 @@ final class ConfirmedChangesTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
+    RESOURCES.register(new RaftInvariants(_ -> true)::close);
     List<Integer> ports = FreePorts.free(3);
     List<Callable<TestNode>> starts = new ArrayList<>();
     for (String name : List.of("n1", "n2", "n3")) {

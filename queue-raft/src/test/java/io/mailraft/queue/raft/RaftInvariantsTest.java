@@ -4,19 +4,24 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class RaftInvariantsTest {
   private final RaftInvariants invariants = new RaftInvariants(_ -> true);
+  private final RaftGroupId group = RaftGroupId.randomId();
 
   private void append(String leader, long term, String content) {
     invariants.onRequest(
         AppendEntriesRequestProto.newBuilder()
             .setServerRequest(
-                RaftRpcRequestProto.newBuilder().setRequestorId(ByteString.copyFromUtf8(leader)))
+                RaftRpcRequestProto.newBuilder()
+                    .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString()))
+                    .setRequestorId(ByteString.copyFromUtf8(leader)))
             .setLeaderTerm(term)
             .addEntries(
                 LogEntryProto.newBuilder()
@@ -38,6 +43,6 @@ class RaftInvariantsTest {
 
     assertThatThrownBy(invariants::close)
         .hasMessageContainingAll(
-            "term 2 has two leaders: n2, n3", "entry 7 of term 1 has two contents");
+            "two leaders in term 2: n2 and n3", "two contents for entry 7 of term 1");
   }
 }

@@ -52,6 +52,7 @@ class KilledLeaderTest {
 
       run.cluster.startAll(TIMEOUT);
       run.assertReplicasEqual();
+      assertThat(run.cluster.appends().entries()).as("checked log entries").isPositive();
     }
   }
 

@@ -238,6 +238,7 @@ public final class LocalCluster implements AutoCloseable {
   private final Options options;
   private final Map<String, NodeProcess> nodes;
   private final FakeDnsServer dns;
+  private final AppendHistory appends = new AppendHistory();
 
   /** Names of the members, in a set that is never changed. */
   private volatile Set<String> members;
@@ -272,6 +273,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   private static LocalCluster create(Options options, Path directory) throws IOException {
+    Files.createFile(directory.resolve(NodeProcess.APPEND_TRACE));
     int count = options.nodes() + options.additionalNodes();
     List<Integer> ports = FreePorts.free(count * 4);
     Map<String, NodeProcess> nodes = new LinkedHashMap<>();
@@ -333,6 +335,7 @@ public final class LocalCluster implements AutoCloseable {
    * The nodes must be stopped, and their data directories empty.
    */
   public void prepareNewCluster(int shards) throws IOException {
+    appends().onNewCluster();
     for (NodeProcess node : nodes.values()) {
       Files.deleteIfExists(Path.of(node.configFile() + ".joined"));
     }
@@ -493,7 +496,13 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Disables {@link #requireNoFatalError}, for a caller that judges all exits itself. */
+  /** Returns the check of all append requests that the nodes have sent so far. */
+  public AppendHistory appends() throws IOException {
+    appends.read(directory.resolve(NodeProcess.APPEND_TRACE));
+    return appends;
+  }
+
+  /** Disables {@link #requireNoFatalError}, for a caller that judges exits and appends itself. */
   public void allowFatalErrors() {
     allowsFatalErrors = true;
   }
@@ -503,15 +512,16 @@ public final class LocalCluster implements AutoCloseable {
    * caller that expects such an exit reads its status with {@link NodeProcess#awaitExit} or {@link
    * NodeProcess#exitCode}.
    *
-   * @throws IOException with the status and the last log lines of each other exit
+   * @throws IOException with the status and the last log lines of each other exit, and with each
+   *     violation in {@link #appends}
    */
   public void requireNoFatalError() throws IOException {
-    List<String> exits = new ArrayList<>();
+    List<String> errors = new ArrayList<>(appends().violations());
     for (NodeProcess node : nodes.values()) {
-      exits.addAll(node.takeUnnoticedExits());
+      errors.addAll(node.takeUnnoticedExits());
     }
-    if (!exits.isEmpty() && !allowsFatalErrors) {
-      throw new IOException(String.join("\n", exits));
+    if (!errors.isEmpty() && !allowsFatalErrors) {
+      throw new IOException(String.join("\n", errors));
     }
   }
 

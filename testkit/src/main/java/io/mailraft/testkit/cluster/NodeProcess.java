@@ -28,6 +28,9 @@ import java.util.stream.Stream;
  * started again. Methods can be called from any thread, but not at the same time.
  */
 public final class NodeProcess {
+  /** Name of the file with the append requests of all nodes, in the directory of the logs. */
+  static final String APPEND_TRACE = "appends.trace";
+
   private static final int READY_LINE_CHARACTERS_MAX = 4096;
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(20);
 
@@ -162,6 +165,7 @@ public final class NodeProcess {
         Stream.of(environment.prefix(), builder.command(), List.of(options))
             .flatMap(List::stream)
             .toList());
+    builder.environment().put("MAILRAFT_APPEND_TRACE", logs.resolve(APPEND_TRACE).toString());
     // Nodes write tokens to their home directory.
     builder.environment().put("HOME", logs.toString());
     builder.environment().putAll(environment.variables());

@@ -37,7 +37,7 @@ public enum Check {
    * nothing.
    */
   MEMBERS,
-  /** A group has at most one leader per term. */
+  /** A group has at most one leader per term, and one content for each term and index. */
   LEADERS,
   /** No node logs an internal error. */
   LOG,

@@ -107,6 +107,9 @@ final class PromptCommitAppender extends GrpcLogAppender {
     resendIfAcknowledgementLost();
     AppendEntriesRequestProto request =
         super.newAppendEntriesRequest(callId, heartbeat || hasUnsentCommit());
+    if (request != null) {
+      AppendTrace.write(request);
+    }
     if (request != null && request.hasPreviousLog()) {
       long last = request.getPreviousLog().getIndex() + request.getEntriesCount();
       reportedIndex = Math.max(reportedIndex, Math.min(request.getLeaderCommit(), last));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Failure of one of two nodes while the other one is removed. */
 @InTier(Tier.CLUSTER)
-final class TransitionalVoterTest {
+final class InterruptedRemovalTest {
   private static final String APPENDED = "RaftServerImpl.appendEntries.logComplete";
 
   @TempDir Path directory;

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Events that reach a follower while it appends entries. */
 @InTier(Tier.CLUSTER)
-class FollowerAppendsTest {
+class AppendingFollowerTest {
   private static final int MISSED = 5;
 
   /** Points of Ratis before the check of a request, and after its entries are passed to the log. */
