@@ -64,14 +64,25 @@ public final class ChangeBarrier {
             .orElseGet(() -> replicas.controlClient().group().applied().index());
     NodeQuestion question =
         NodeQuestion.newBuilder().setChange(ChangeQuestion.newBuilder().setIndex(index)).build();
-    overdue.values().removeIf(CompletableFuture::isDone);
     Map<String, CompletableFuture<?>> answers = new HashMap<>();
-    for (NodeRecord node : replicas.control().current().nodes().values()) {
-      if (node.live() && !overdue.containsKey(node.name())) {
-        answers.put(node.name(), ask(node.name(), question));
-      }
-    }
+    awaitedNodes().forEach(node -> answers.put(node, ask(node, question)));
     answers.forEach((node, answer) -> await(node, answer, deadlineNanos));
+  }
+
+  /**
+   * Returns the nodes with a lease, except those that are still late with an earlier change. If
+   * most are late, the cause is that change, for example a hook that starts slowly. No node is then
+   * skipped.
+   */
+  private List<String> awaitedNodes() {
+    overdue.values().removeIf(CompletableFuture::isDone);
+    List<String> live =
+        replicas.control().current().nodes().values().stream()
+            .filter(NodeRecord::live)
+            .map(NodeRecord::name)
+            .toList();
+    List<String> timely = live.stream().filter(node -> !overdue.containsKey(node)).toList();
+    return 2 * timely.size() < live.size() ? live : timely;
   }
 
   /** Asks twice, because the connection to a healthy node can be replaced at this moment. */

@@ -69,6 +69,32 @@ final class ChangeBarrierTest {
     }
   }
 
+  @Test
+  void i10_a_change_that_is_slow_on_all_nodes_does_not_disable_the_barrier(@TempDir Path directory)
+      throws Exception {
+    CompletableFuture<Void> slowHook = new CompletableFuture<>();
+    try (QueueCluster cluster =
+        new QueueCluster(directory, 3, 1).leaseTerm(Duration.ofMinutes(1)).startAll()) {
+      Queue author = cluster.queue(cluster.leader("control"));
+      Map<String, String> derived = new ConcurrentHashMap<>();
+      for (String node : cluster.running()) {
+        Queue queue = cluster.queue(node);
+        queue
+            .changes()
+            .addDerivedState(
+                () -> derived.put(node, queue.entries().value(COLORS, "color").orElse("")));
+        queue.changes().addDerivedState(slowHook::join);
+      }
+
+      change(author, "red");
+      change(author, "green");
+
+      assertThat(derived.values()).containsExactly("green", "green", "green");
+    } finally {
+      slowHook.complete(null);
+    }
+  }
+
   private static void change(Queue author, String color) throws QueueException {
     author.entries().put(COLORS, "color", color);
     author.changes().awaitAllNodes();
