@@ -67,7 +67,7 @@ public final class NodeAnswers {
                   .setClaims(
                       ClaimsAnswer.newBuilder()
                           .setClaims(queue.held())
-                          .setNotReady(queue.notReadyReason().orElse("")))
+                          .setNotReady(queue.notReadyReason().or(queue.health()::stall).orElse("")))
                   .build());
       // The queue answers these questions itself.
       case HEALTH, CHANGE, BODY_NOT_SET ->

@@ -53,7 +53,7 @@ final class RaftMetrics {
             });
     Map<String, Timer> commits = new ConcurrentHashMap<>();
     health.onGroup(name -> commits.put(name, register(name, clock)));
-    health.onGroup(
+    health.onWatchedGroup(
         name ->
             Gauge.builder("mailraft.raft.stall", () -> health.stallAge(name).toMillis() / 1000.0)
                 .description("Time for which work of this node has waited for the group")

@@ -72,8 +72,10 @@ public final class CutLinks {
     return others().stream().collect(Collectors.toMap(node -> node, this::isAnswering));
   }
 
-  /** Any answer counts, because a request for a report can wait behind much mail. */
-  private boolean isAnswering(String node) {
+  /**
+   * Returns whether a member has sent any answer recently. Its report can wait behind much mail.
+   */
+  public boolean isAnswering(String node) {
     long now = nanoClock.getAsLong();
     return answeredNanos.apply(node).stream().anyMatch(last -> now - last < REACHED.toNanos());
   }

@@ -33,7 +33,7 @@ public enum FaultCause {
       "repair the disk or free space on it, and start the node; if data is damaged, its log names the command that repairs it",
       TransferredWork.ALL_WORK),
   NO_COMMITS(
-      "check the disks of all nodes, and that large packets pass between their Raft ports",
+      "read the log of the node; check the disks of all nodes, and that large packets pass quickly between their Raft ports",
       TransferredWork.LEADERSHIP),
   REPLICA_BEHIND(
       "wait if the node catches up after an outage; otherwise check its disk, and the network from the leader",

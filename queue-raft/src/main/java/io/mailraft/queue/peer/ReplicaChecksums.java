@@ -40,7 +40,7 @@ public final class ReplicaChecksums implements AutoCloseable {
     -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1
   };
 
-  private static final Duration PAUSE_MIN = Duration.ofHours(1);
+  private static final Duration PAUSE_MIN = Duration.ofMinutes(10);
 
   /** The pause after a checksum is this many times as long as its computation. */
   private static final int PAUSE_FACTOR = 200;

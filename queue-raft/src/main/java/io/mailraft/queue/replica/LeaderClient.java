@@ -42,7 +42,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
   private final Map<String, ? extends PeerService> others;
   private final ScheduledExecutorService timer;
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
-  private final AtomicLong answers = new AtomicLong();
+  private final AtomicLong shortestWaitNanos = new AtomicLong(Long.MAX_VALUE);
   private volatile boolean closed;
 
   /**
@@ -172,9 +172,21 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
     return pending.size();
   }
 
-  /** Returns the number of records that a leader has confirmed. */
-  long answers() {
-    return answers.get();
+  /** Returns the age of the oldest record without a result; zero if there is none. */
+  Duration longestWait() {
+    long now = System.nanoTime();
+    long longest = 0;
+    for (Pending each : pending) {
+      longest = Math.max(longest, now - each.startNanos);
+    }
+    return Duration.ofNanos(longest);
+  }
+
+  /**
+   * Returns whether a leader has confirmed a record since the last call, after at most this wait.
+   */
+  boolean takeCommitWithin(Duration wait) {
+    return shortestWaitNanos.getAndSet(Long.MAX_VALUE) <= wait.toNanos();
   }
 
   public void close() {
@@ -200,6 +212,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
    */
   private final class Pending {
     private final Record record;
+    private final long startNanos = System.nanoTime();
     private final long deadlineNanos;
     private final CompletableFuture<ApplyResult> result = new CompletableFuture<>();
     private final AtomicBoolean retryScheduled = new AtomicBoolean();
@@ -245,7 +258,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
               .whenComplete(
                   (value, failure) -> {
                     if (failure == null) {
-                      answers.incrementAndGet();
+                      shortestWaitNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::min);
                       result.complete(value);
                       return;
                     }

@@ -145,7 +145,8 @@ final class LeadershipPlacement {
     if (own != Rank.HEALTHY) {
       transfers = leaving(self, own, leaders, ranks, replicas);
     } else if (now - unchangedSinceNanos > SETTLED.toNanos()) {
-      transfers = balancing(self, leaders, upTo(Rank.HEALTHY, ranks), replicas).stream().toList();
+      List<String> others = upTo(Rank.HEALTHY, ranks).stream().filter(this::isGoodLeader).toList();
+      transfers = balancing(self, leaders, others, replicas).stream().toList();
     } else {
       transfers = List.of();
     }
@@ -156,6 +157,17 @@ final class LeadershipPlacement {
       Duration pause = own == Rank.PARTLY_CONNECTED ? URGENT_PAUSE : PAUSE;
       startThread(() -> transfer(transfers, committedBefore, pause));
     }
+  }
+
+  /** Returns whether a node is healthy, and no group has recently stalled under it. Thread-safe. */
+  boolean isGoodLeader(String node) {
+    return reports
+        .of(node)
+        .filter(
+            report ->
+                !report.getHasStalledAsLeader()
+                    && TransferredWork.of(report) == TransferredWork.NOTHING)
+        .isPresent();
   }
 
   /** Starts a platform thread, because virtual threads do not run on a stalled node. */

@@ -44,6 +44,7 @@ import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.host.StallHandler;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
@@ -665,6 +666,7 @@ public final class NodeReplicas implements AutoCloseable {
     upkeep.every("peer-connections", Duration.ofSeconds(1), this::connectPeers);
     upkeep.every(
         "request-timeouts", Duration.ofMillis(100), () -> clients.forEach(LeaderClient::expire));
+    host.setStallHandler(new StallHandler(progress::onLeaderStalled, placement::isGoodLeader));
     host.start();
     upkeep.every("progress-watch", ProgressWatch.INTERVAL, progress::review);
     upkeep.every(

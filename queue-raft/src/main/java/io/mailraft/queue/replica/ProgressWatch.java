@@ -17,17 +17,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Check that the work of this node gets done, whatever could prevent it (I14). Each group has three
- * ages: of records without a commit, of the lag of the replica, and of claims that were not read.
+ * Check that the work of this node gets done, whatever could prevent it (I14). Each group has these
+ * ages: of records without a commit, of the lag of the replica, of claims that were not read, and
+ * on the leader of claims that were not assigned.
  *
- * <p>At the limit, the node connects to the leader again and takes no claims. At twice the limit,
- * it has a fault. Missing commits get three times the limit, because the leader is replaced first.
- * Thread-safe; no method blocks.
+ * <p>If a replica is behind or unreadable for the time of the limit, the node takes no claims. At
+ * twice the limit, it has a fault. Without commits, the node first connects again, and both steps
+ * come one limit later. Thread-safe; no method blocks.
  */
 public final class ProgressWatch {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressWatch.class);
@@ -38,6 +41,9 @@ public final class ProgressWatch {
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(15);
 
   private static final Duration LIMIT_MIN = Duration.ofSeconds(5);
+
+  /** Time for which a stalled leader is avoided. Its fault may not show while it is a follower. */
+  private static final Duration AVOIDED = Duration.ofHours(1);
 
   /** A longer time between two reviews is a pause of this process, and does not count. */
   private static final Duration STEP_MAX = Duration.ofSeconds(1);
@@ -67,8 +73,12 @@ public final class ProgressWatch {
 
   private final NodeReplicas replicas;
   private final Duration limit;
+  private final Duration faultAge;
+  private final Duration commitFaultAge;
   private final Map<Integer, ClaimIntake> intakes = new ConcurrentHashMap<>();
   private final Map<String, Long> leaderIndexes = new ConcurrentHashMap<>();
+  private final List<Consumer<String>> groupListeners = new CopyOnWriteArrayList<>();
+  private volatile long avoidedUntilNanos = System.nanoTime();
   private volatile List<Verdict> verdicts = List.of();
 
   /** Whether each replica has been close to its leader, or has had none, since the start. */
@@ -82,6 +92,8 @@ public final class ProgressWatch {
   ProgressWatch(NodeReplicas replicas, Duration electionTimeout) {
     this.replicas = replicas;
     this.limit = Comparators.max(LIMIT_MIN, electionTimeout.multipliedBy(3));
+    this.faultAge = limit.multipliedBy(2);
+    this.commitFaultAge = limit.multipliedBy(3);
   }
 
   /** Pauses the claims of a shard until its replica is close to the leader. */
@@ -90,7 +102,19 @@ public final class ProgressWatch {
     intakes.put(shard + 1, intake);
   }
 
+  /** See {@link ReplicaHealth#onWatchedGroup}. */
+  void onGroup(Consumer<String> listener) {
+    groupListeners.add(listener);
+    replicas.groups().forEach(group -> listener.accept(group.name()));
+  }
+
+  /** Records that a group has stalled while this node was its leader. */
+  void onLeaderStalled() {
+    avoidedUntilNanos = System.nanoTime() + AVOIDED.toNanos();
+  }
+
   void addTo(HealthReport.Builder report) {
+    report.setHasStalledAsLeader(System.nanoTime() - avoidedUntilNanos < 0);
     replicas.groups().stream()
         .filter(RaftGroupHandle::leading)
         .forEach(group -> report.putLeaderIndexes(group.name(), group.applied().index()));
@@ -109,6 +133,7 @@ public final class ProgressWatch {
     reviewedNanos = nanos;
     while (groups.size() < replicas.groups().size()) {
       groups.add(new WatchedGroup(groups.size()));
+      groupListeners.forEach(listener -> listener.accept(groups.getLast().group.name()));
     }
     List<Verdict> found = new ArrayList<>(groups.size());
     for (WatchedGroup group : groups) {
@@ -126,13 +151,28 @@ public final class ProgressWatch {
     groups.get(probedGroup).probe();
   }
 
-  /** Returns the highest of the three ages of a group. */
+  /** Returns the highest age of a group. */
   Duration age(String group) {
     return verdicts.stream()
         .filter(each -> each.group().equals(group))
         .map(Verdict::age)
         .findFirst()
         .orElse(Duration.ZERO);
+  }
+
+  /** Returns a group with an age above the limit, which can be too low for a fault. */
+  Optional<String> stall() {
+    return describe(
+        each ->
+            text(
+                each.age().compareTo(limit) >= 0,
+                "it has waited for %s for %d s",
+                each.group(),
+                each.age()));
+  }
+
+  private static Optional<String> text(boolean applies, String format, String group, Duration age) {
+    return applies ? Optional.of(format.formatted(group, age.toSeconds())) : Optional.empty();
   }
 
   /** Detector of {@link io.mailraft.queue.health.FaultCause#NO_COMMITS}. */
@@ -176,10 +216,9 @@ public final class ProgressWatch {
     private final RaftGroupHandle group;
     private final ReplicaLag lag = new ReplicaLag(limit);
     private CompletableFuture<?> probe = CompletableFuture.completedFuture(true);
-    private long answers;
     private Duration commitAge = Duration.ZERO;
-    private OptionalLong reading = OptionalLong.empty();
-    private Duration claimAge = Duration.ZERO;
+    private final OpenWork reading = new OpenWork();
+    private final OpenWork planning = new OpenWork();
 
     /** Time in which the group had a leader. Without one, no replica can catch up. */
     private Duration ledTime = Duration.ZERO;
@@ -198,25 +237,35 @@ public final class ProgressWatch {
       reviewCommits(step);
       reviewLag(step);
       reviewClaims(step);
-      Duration faultAge = limit.multipliedBy(2);
+      reviewScheduler(step);
       isBehind = isLed() && !lag.isClose() && (isBehind || lag.age().compareTo(faultAge) >= 0);
       Optional<String> noCommits =
           text(
-              commitAge.compareTo(faultAge.plus(limit)) >= 0,
-              "this node could not write to %s for %d s",
-              commitAge);
+                  commitAge.compareTo(commitFaultAge) >= 0,
+                  "this node could not write to %s for %d s",
+                  group.name(),
+                  commitAge)
+              .or(
+                  () ->
+                      text(
+                          planning.lasts(commitFaultAge),
+                          "this node has handed out no waiting mail of %s for %d s",
+                          group.name(),
+                          planning.age));
       Optional<String> lagging =
           text(
               lag.isKnown() && !lag.isClose(),
               "the replica of %s is at least %d s behind its leader",
+              group.name(),
               Comparators.max(lag.age(), STEP_MAX));
       Optional<String> behind =
           isBehind
               ? lagging
               : text(
-                  claimAge.compareTo(faultAge) >= 0,
+                  reading.lasts(faultAge),
                   "mail of %s has not been readable on this node for %d s",
-                  claimAge);
+                  group.name(),
+                  reading.age);
       boolean hadFault = hasFault;
       hasFault = noCommits.isPresent() || behind.isPresent();
       if (hasFault && !hadFault) {
@@ -226,23 +275,23 @@ public final class ProgressWatch {
             group.name(),
             replicas.host().describe(group.name()));
       }
-      Duration age =
-          Collections.max(List.of(commitAge, isLed() ? lag.age() : Duration.ZERO, claimAge));
-      return new Verdict(group.name(), age, noCommits, behind, lagging);
+      return new Verdict(group.name(), highestAge(), noCommits, behind, lagging);
     }
 
-    private Optional<String> text(boolean applies, String format, Duration age) {
-      return applies
-          ? Optional.of(format.formatted(group.name(), age.toSeconds()))
-          : Optional.empty();
+    private Duration highestAge() {
+      return isLed()
+          ? Collections.max(
+              List.of(commitAge, client.longestWait(), lag.age(), reading.age, planning.age))
+          : commitAge;
     }
 
-    /** Counts the time without any commit, so that a queue of records under load is no fault. */
+    /**
+     * Counts the time without a commit, so that a queue of records under load is no fault. Very
+     * late commits do not count, because a slow link never stops them completely.
+     */
     private void reviewCommits(Duration step) {
       boolean wasStalled = isStalled();
-      long present = client.answers();
-      if (present != answers || (number > 0 && replicas.availability().isOut(number - 1))) {
-        answers = present;
+      if (client.takeCommitWithin(commitFaultAge) || isOut()) {
         commitAge = Duration.ZERO;
       } else if ((client.waiting() > 0 || commitAge.isPositive()) && group.leader().isPresent()) {
         commitAge = commitAge.plus(step);
@@ -251,11 +300,19 @@ public final class ProgressWatch {
         }
       }
       if (isStalled() && !wasStalled) {
-        group.leader().ifPresent(replicas::reconnect);
+        // If the leader is only slow, a new connection would send all records a second time.
+        group
+            .leader()
+            .filter(node -> !replicas.cutLinks().isAnswering(node))
+            .ifPresent(replicas::reconnect);
       }
       if (isStalled() != wasStalled && number > 0) {
         replicas.availability().setStalled(number - 1, isStalled());
       }
+    }
+
+    private boolean isOut() {
+      return number > 0 && replicas.availability().isOut(number - 1);
     }
 
     private boolean isStalled() {
@@ -268,8 +325,9 @@ public final class ProgressWatch {
       }
     }
 
+    /** Reports can wait behind mail, and a replica that copies a snapshot may know no leader. */
     private boolean isLed() {
-      return leaderSilence.compareTo(limit) < 0;
+      return group.leader().isPresent() || leaderSilence.compareTo(limit) < 0;
     }
 
     private void reviewLag(Duration step) {
@@ -295,21 +353,41 @@ public final class ProgressWatch {
     }
 
     boolean hasStarted() {
-      return lag.isClose()
-          || (number > 0 && (isLeaderCutOff() || replicas.availability().isOut(number - 1)));
+      return lag.isClose() || isOut() || (number > 0 && isLeaderCutOff());
     }
 
     private void reviewClaims(Duration step) {
       ClaimIntake intake = intakes.get(number);
       if (intake != null) {
-        OptionalLong present = intake.reading();
-        claimAge =
-            isLed() && present.isPresent() && present.equals(reading)
-                ? claimAge.plus(step)
-                : Duration.ZERO;
-        reading = present;
-        intake.setPaused(!lag.isClose() || isStalled() || claimAge.compareTo(limit) >= 0);
+        reading.update(isLed() ? intake.reading() : OptionalLong.empty(), step);
+        intake.setPaused(
+            !lag.isClose() || commitAge.compareTo(faultAge) >= 0 || reading.lasts(limit));
       }
+    }
+
+    private void reviewScheduler(Duration step) {
+      // An added shard is listed later than its group.
+      boolean leadsShard = number > 0 && number <= replicas.shards().size() && group.leading();
+      planning.update(
+          leadsShard ? replicas.shards().get(number - 1).openPlan() : OptionalLong.empty(), step);
+      if (planning.lasts(commitFaultAge)) {
+        onLeaderStalled();
+      }
+    }
+  }
+
+  /** Numbered piece of work that a thread has not completed. */
+  private static final class OpenWork {
+    private OptionalLong number = OptionalLong.empty();
+    private Duration age = Duration.ZERO;
+
+    void update(OptionalLong present, Duration step) {
+      age = present.isPresent() && present.equals(number) ? age.plus(step) : Duration.ZERO;
+      number = present;
+    }
+
+    boolean lasts(Duration time) {
+      return age.compareTo(time) >= 0;
     }
   }
 }

@@ -63,6 +63,19 @@ public final class ReplicaHealth {
     return replicas.progress().age(group);
   }
 
+  /** Returns for which group this node has waited too long, also if it has no fault yet. */
+  public Optional<String> stall() {
+    return replicas.progress().stall();
+  }
+
+  /**
+   * Registers a listener for the names of all present and later groups, also without a replica on
+   * this node. The listener can get a name twice.
+   */
+  public void onWatchedGroup(Consumer<String> listener) {
+    replicas.progress().onGroup(listener);
+  }
+
   /** Returns the faults of this node. */
   public NodeFaults faults() {
     return replicas.faults();

@@ -327,6 +327,15 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     return leader.flatMap(current -> current.explain(new DeliveryId(id, seq)));
   }
 
+  /**
+   * Returns the number of the run of the claim scheduler that is due or in progress; empty if the
+   * scheduler has no work. The first run is due as long as the leader tasks have not started. Does
+   * not block.
+   */
+  public OptionalLong openPlan() {
+    return leader.map(ShardLeader::openPlan).orElse(OptionalLong.of(0));
+  }
+
   /** Claim session of a node. */
   public interface Subscriber extends AutoCloseable {
     /** Replaces the maximum number of claims by zone and updates the limits that changed. */

@@ -38,11 +38,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -77,6 +79,8 @@ final class ShardLeader implements AutoCloseable {
   private final DelayCheckTask delays;
   private final DeadlineTask deadlines;
   private final Semaphore planRequests = new Semaphore(0);
+  private final AtomicLong completedPlans = new AtomicLong();
+  private volatile boolean isPlanning;
   private final LongSupplier controlIndex;
   private final Supplier<ClusterState> control;
   private final Semaphore leaseChanges = new Semaphore(0);
@@ -299,13 +303,15 @@ final class ShardLeader implements AutoCloseable {
     try {
       while (open) {
         planRequests.acquire();
+        isPlanning = true;
         planRequests.drainPermits();
         try {
-          List<ClaimDeliveries> plans = scheduler.plan();
+          List<ClaimDeliveries> plans = plan();
           while (open && !plans.isEmpty()) {
             plans.forEach(this::claim);
-            plans = scheduler.plan();
+            plans = plan();
           }
+          isPlanning = false;
         } catch (RuntimeException e) {
           // The database is being closed or replaced. This thread must go on, because without it
           // nothing is claimed.
@@ -318,6 +324,19 @@ final class ShardLeader implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private List<ClaimDeliveries> plan() {
+    List<ClaimDeliveries> plans = scheduler.plan();
+    completedPlans.incrementAndGet();
+    return plans;
+  }
+
+  /** See {@link Shard#openPlan}. */
+  OptionalLong openPlan() {
+    return isPlanning || planRequests.availablePermits() > 0
+        ? OptionalLong.of(completedPlans.get())
+        : OptionalLong.empty();
   }
 
   private void claim(ClaimDeliveries plan) {

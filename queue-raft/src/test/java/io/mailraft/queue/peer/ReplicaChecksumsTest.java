@@ -33,12 +33,12 @@ class ReplicaChecksumsTest {
   }
 
   @Test
-  void i8_a_comparison_is_due_an_hour_after_the_last_one() {
+  void i8_a_comparison_is_due_ten_minutes_after_the_last_one() {
     AtomicLong nanos = new AtomicLong();
     try (MemoryStore store = new MemoryStore(List.of(FIRST));
         ReplicaChecksums checksums = new ReplicaChecksums(List.of(FIRST), nanos::get)) {
       assertThat(checksums.isDue()).isFalse();
-      nanos.set(Duration.ofHours(1).toNanos());
+      nanos.set(Duration.ofMinutes(10).toNanos());
       assertThat(checksums.isDue()).isTrue();
 
       checksums.take(1, store.freeze());

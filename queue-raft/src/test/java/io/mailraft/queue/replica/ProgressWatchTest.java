@@ -14,6 +14,7 @@ import io.mailraft.queue.Sink;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.peer.PeerClient;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.raft.RatisHooks;
@@ -81,6 +82,7 @@ class ProgressWatchTest {
         }
 
         await("deliveries by the other nodes", () -> cluster.delivered() >= 60);
+        await("stall", () -> cluster.queue(behind).health().stall().isPresent());
         await("fault", () -> leader.health().reports().has(behind, FaultCause.REPLICA_BEHIND));
         assertThat(cluster.queue(behind).notReadyReason().orElseThrow()).contains(SHARD);
         assertThat(cluster.queue(behind).health().stallAge(SHARD))
@@ -107,6 +109,37 @@ class ProgressWatchTest {
 
         await("delivery", () -> cluster.delivered() == 1);
       }
+      awaitAvoided(cluster, leader);
+    }
+  }
+
+  private static void awaitAvoided(QueueCluster cluster, String node) {
+    HealthReports reports = cluster.queue(cluster.leader(SHARD)).health().reports();
+    await(
+        "report of the stall",
+        () -> reports.of(node).filter(report -> report.getHasStalledAsLeader()).isPresent());
+  }
+
+  @Test
+  @InTier(Tier.SICK_NODES)
+  void i14_a_leader_that_commits_but_assigns_no_claims_is_replaced() throws Exception {
+    try (QueueCluster cluster = start()) {
+      String leader = cluster.leader(SHARD);
+      QueueCluster.submit(cluster.queue(leader), QueueCluster.body(10), 1);
+      cluster.awaitEmpty();
+      for (Thread thread : Thread.getAllStackTraces().keySet()) {
+        if (thread.getName().equals(SHARD + "-scheduler")) {
+          thread.interrupt();
+          thread.join();
+        }
+      }
+
+      // More than the nodes take at once, because new mail is assigned without the scheduler.
+      QueueCluster.submit(cluster.queue(leader), QueueCluster.body(10), 2000);
+
+      await("deliveries", () -> cluster.delivered() == 2001);
+      awaitAvoided(cluster, leader);
+      awaitHealthy(cluster);
     }
   }
 

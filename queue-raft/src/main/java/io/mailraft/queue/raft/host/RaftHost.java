@@ -132,6 +132,7 @@ public final class RaftHost implements AutoCloseable {
   private RecordFilter gate = (record, level) -> record;
   private volatile @Nullable OpenStorage storage;
   private volatile @Nullable Throwable failure;
+  private volatile StallHandler stallHandler = StallHandler.NONE;
   private @Nullable RaftServer server;
   private @Nullable StorageMembership ownStorage;
   private @Nullable Thread registrationThread;
@@ -455,7 +456,7 @@ public final class RaftHost implements AutoCloseable {
         Duration.ofMinutes(1),
         () -> opened().forEach(GroupReplica::everyMinute));
     maintenance.scheduleElectionTasks(channels, settings, this::opened, catchingUp);
-    ReplicationWatch watch = new ReplicationWatch(channels, appenders);
+    ReplicationWatch watch = new ReplicationWatch(channels, appenders, stallHandler);
     maintenance.schedule(
         "raft-replication",
         ReplicationWatch.interval(settings.electionTimeout()),
@@ -807,6 +808,11 @@ public final class RaftHost implements AutoCloseable {
   public String describe(String group) {
     GroupReplica replica = replica(group);
     return ReplicationWatch.describe(replica, appenders.followers(replica.id()));
+  }
+
+  /** Sets the callbacks for stalled groups. Call this method before the start. */
+  public void setStallHandler(StallHandler handler) {
+    stallHandler = handler;
   }
 
   /** Returns the size of the data in the shared block cache, in bytes. */

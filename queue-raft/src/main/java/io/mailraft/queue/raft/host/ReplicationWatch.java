@@ -74,13 +74,15 @@ final class ReplicationWatch {
 
   private final PeerConnections connections;
   private final LogAppenders appenders;
+  private final StallHandler handler;
   private final Map<Follower, Stall> followers = new HashMap<>();
   private final Map<String, Stall> groups = new HashMap<>();
   private final Map<String, Backoff> reconnectsByNode = new HashMap<>();
   private final Map<String, Backoff> electionsByGroup = new HashMap<>();
   private long reviews;
 
-  ReplicationWatch(PeerConnections connections, LogAppenders appenders) {
+  ReplicationWatch(PeerConnections connections, LogAppenders appenders, StallHandler handler) {
+    this.handler = handler;
     this.connections = connections;
     this.appenders = appenders;
   }
@@ -147,9 +149,13 @@ final class ReplicationWatch {
           "group has stalled, giving up its leadership group={} state=\"{}\"",
           replica.name(),
           describe(replica, progress));
+      handler.onGiveUp().run();
       List<String> successors =
           progress.stream()
-              .sorted(Comparator.comparingLong(FollowerProgress::index).reversed())
+              .sorted(
+                  Comparator.comparingLong(FollowerProgress::index)
+                      .thenComparing(each -> handler.isGoodLeader().test(each.node()))
+                      .reversed())
               .map(FollowerProgress::node)
               .toList();
       Thread.ofPlatform()
