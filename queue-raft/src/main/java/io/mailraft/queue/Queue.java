@@ -1008,9 +1008,10 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     if (!ids.isDone()) {
       return Optional.of("this node has not joined the cluster");
     }
-    Optional<String> diskFault = diskFault();
-    if (diskFault.isPresent()) {
-      return diskFault;
+    // A replica that gets no entries forgets its leader at times, although the group has one.
+    Optional<String> fault = diskFault().or(replicas.progress()::laggingReplicas);
+    if (fault.isPresent()) {
+      return fault;
     }
     if (replicas.groups().getFirst().leader().isEmpty()) {
       return Optional.of("control has no leader");

@@ -36,7 +36,7 @@ public enum FaultCause {
       "read the log of the node; check the disks of all nodes, and that large packets pass quickly between their Raft ports",
       TransferredWork.LEADERSHIP),
   REPLICA_BEHIND(
-      "wait if the node catches up after an outage; otherwise check its disk, and the network from the leader",
+      "wait if the node is catching up after an outage; otherwise check its disk, and the network from the leader",
       TransferredWork.LEADERSHIP),
   REPLICAS_DIFFER(
       "run \"mailraft verify-state\", and then \"mailraft node rejoin\" on the node that differs from the others",

@@ -15,11 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -104,8 +106,15 @@ public final class ProgressWatch {
 
   /** See {@link ReplicaHealth#onWatchedGroup}. */
   void onGroup(Consumer<String> listener) {
-    groupListeners.add(listener);
-    replicas.groups().forEach(group -> listener.accept(group.name()));
+    Set<String> known = ConcurrentHashMap.newKeySet();
+    Consumer<String> once =
+        group -> {
+          if (known.add(group)) {
+            listener.accept(group);
+          }
+        };
+    groupListeners.add(once);
+    replicas.groups().forEach(group -> once.accept(group.name()));
   }
 
   /** Records that a group has stalled while this node was its leader. */
@@ -181,11 +190,14 @@ public final class ProgressWatch {
   }
 
   /** Detector of {@link io.mailraft.queue.health.FaultCause#REPLICA_BEHIND}. */
-  Optional<String> laggingReplicas() {
+  public Optional<String> laggingReplicas() {
     return describe(Verdict::behind);
   }
 
-  /** Returns why this node is not ready. One shard that commits is enough for new mail. */
+  /**
+   * Returns why this node is not ready, in addition to {@link #laggingReplicas}. One shard that
+   * commits is enough for new mail.
+   */
   public Optional<String> notReadyReason() {
     List<Verdict> last = verdicts;
     if (!hasCaughtUp) {
@@ -195,7 +207,7 @@ public final class ProgressWatch {
     boolean storesNoMail =
         last.getFirst().noCommits().isPresent()
             || last.stream().skip(1).allMatch(each -> each.noCommits().isPresent());
-    return missingCommits().filter(_ -> storesNoMail).or(this::laggingReplicas);
+    return missingCommits().filter(_ -> storesNoMail);
   }
 
   /** Returns which replica lacks confirmed changes, also during the start. */
@@ -204,10 +216,13 @@ public final class ProgressWatch {
   }
 
   private Optional<String> describe(Function<Verdict, Optional<String>> kind) {
-    List<String> all = verdicts.stream().map(kind).flatMap(Optional::stream).toList();
-    return all.stream()
+    List<Verdict> affected =
+        verdicts.stream().filter(each -> kind.apply(each).isPresent()).toList();
+    String others = affected.stream().skip(1).map(Verdict::group).collect(Collectors.joining(", "));
+    return affected.stream()
         .findFirst()
-        .map(first -> all.size() == 1 ? first : first + " (" + all.size() + " groups)");
+        .flatMap(kind)
+        .map(first -> others.isEmpty() ? first : first + " (also " + others + ")");
   }
 
   private final class WatchedGroup {
@@ -271,8 +286,9 @@ public final class ProgressWatch {
       if (hasFault && !hadFault) {
         LOG.warn(
             RaftHost.STALL,
-            "group makes no progress on this node group={} state=\"{}\"",
+            "group makes no progress on this node group={} reason=\"{}\" state=\"{}\"",
             group.name(),
+            noCommits.or(() -> behind).orElseThrow(),
             replicas.host().describe(group.name()));
       }
       return new Verdict(group.name(), highestAge(), noCommits, behind, lagging);

@@ -70,7 +70,7 @@ public final class ReplicaHealth {
 
   /**
    * Registers a listener for the names of all present and later groups, also without a replica on
-   * this node. The listener can get a name twice.
+   * this node.
    */
   public void onWatchedGroup(Consumer<String> listener) {
     replicas.progress().onGroup(listener);

@@ -123,7 +123,7 @@ final class ReplicationWatch {
     if (reconnectsByNode
         .computeIfAbsent(node, _ -> new Backoff(RECONNECT_REVIEWS))
         .tryUse(stalledReviews)) {
-      if (stalledReviews == RECONNECT_REVIEWS) {
+      if (stalledReviews < LIMIT_REVIEWS_MAX) { // A node can be down for days.
         LOG.info("follower stores no entries, connecting again node={}", node);
       }
       connections.reconnect(node);
