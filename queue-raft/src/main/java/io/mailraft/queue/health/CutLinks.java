@@ -144,9 +144,13 @@ public final class CutLinks {
   /**
    * Returns whether a member knows this node and does not reach it, but reaches another one. If it
    * reaches none, the fault is its own, and the nodes that it cannot call must stay fit to lead.
+   * The same applies if its connection to each new leader fails, for example at the first large
+   * packet.
    */
   private boolean missesOnlySome(HealthReport report) {
-    return !report.getReachesOrDefault(self, true) && report.getReachesMap().containsValue(true);
+    return !report.getReachesOrDefault(self, true)
+        && report.getReachesMap().containsValue(true)
+        && !report.getFailsWithAnyLeader();
   }
 
   /** State of the link to one member. */

@@ -11,6 +11,7 @@ import io.mailraft.queue.raft.host.RaftHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -81,6 +83,7 @@ public final class ProgressWatch {
   private final Map<String, Long> leaderIndexes = new ConcurrentHashMap<>();
   private final List<Consumer<String>> groupListeners = new CopyOnWriteArrayList<>();
   private volatile long avoidedUntilNanos = System.nanoTime();
+  private volatile boolean failsWithAnyLeader;
   private volatile List<Verdict> verdicts = List.of();
 
   /** Whether each replica has been close to its leader, or has had none, since the start. */
@@ -123,6 +126,7 @@ public final class ProgressWatch {
   }
 
   void addTo(HealthReport.Builder report) {
+    report.setFailsWithAnyLeader(failsWithAnyLeader);
     report.setHasStalledAsLeader(System.nanoTime() - avoidedUntilNanos < 0);
     replicas.groups().stream()
         .filter(RaftGroupHandle::leading)
@@ -149,6 +153,8 @@ public final class ProgressWatch {
       found.add(group.review(step));
     }
     verdicts = found;
+    failsWithAnyLeader =
+        groups.stream().anyMatch(group -> group.hasCommitFault() && group.failedLeaders.size() > 1);
     if (!hasCaughtUp) {
       hasCaughtUp = groups.stream().allMatch(WatchedGroup::hasStarted);
     }
@@ -232,6 +238,10 @@ public final class ProgressWatch {
     private final ReplicaLag lag = new ReplicaLag(limit);
     private CompletableFuture<?> probe = CompletableFuture.completedFuture(true);
     private Duration commitAge = Duration.ZERO;
+
+    /** Other nodes that have led the group since the last commit. */
+    private final Set<String> failedLeaders = new HashSet<>();
+
     private final OpenWork reading = new OpenWork();
     private final OpenWork planning = new OpenWork();
 
@@ -256,8 +266,8 @@ public final class ProgressWatch {
       isBehind = isLed() && !lag.isClose() && (isBehind || lag.age().compareTo(faultAge) >= 0);
       Optional<String> noCommits =
           text(
-                  commitAge.compareTo(commitFaultAge) >= 0,
-                  "this node could not write to %s for %d s",
+                  hasCommitFault(),
+                  "writes of this node to %s have failed or been late for %d s",
                   group.name(),
                   commitAge)
               .or(
@@ -307,10 +317,13 @@ public final class ProgressWatch {
      */
     private void reviewCommits(Duration step) {
       boolean wasStalled = isStalled();
-      if (client.takeCommitWithin(commitFaultAge) || isOut()) {
+      boolean hasCommitted = client.takeCommitWithin(commitFaultAge);
+      if ((hasCommitFault() ? hasRecovered() : hasCommitted) || isOut()) {
+        failedLeaders.clear();
         commitAge = Duration.ZERO;
       } else if ((client.waiting() > 0 || commitAge.isPositive()) && group.leader().isPresent()) {
         commitAge = commitAge.plus(step);
+        group.leader().filter(_ -> !group.leading()).ifPresent(failedLeaders::add);
         if (commitAge.compareTo(limit.dividedBy(2)) >= 0) {
           probe(); // The records can have timed out, and only a commit ends the age.
         }
@@ -325,6 +338,15 @@ public final class ProgressWatch {
       if (isStalled() != wasStalled && number > 0) {
         replicas.availability().setStalled(number - 1, isStalled());
       }
+    }
+
+    private boolean hasCommitFault() {
+      return commitAge.compareTo(commitFaultAge) >= 0;
+    }
+
+    /** A commit is not enough, because even a bad link passes the first small records. */
+    private boolean hasRecovered() {
+      return probe.state() == Future.State.SUCCESS && client.longestWait().compareTo(limit) < 0;
     }
 
     private boolean isOut() {

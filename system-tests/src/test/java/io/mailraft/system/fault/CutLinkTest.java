@@ -25,6 +25,7 @@ import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.NodeNetwork;
+import io.mailraft.torture.faults.PeerFirewall;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
@@ -47,6 +48,11 @@ class CutLinkTest {
 
   /** Time in which a cut link would be reported. */
   private static final Duration DETECTION = Duration.ofSeconds(15);
+
+  /** Time in which a link could be reported as cut, and then as repaired, several times. */
+  private static final Duration OBSERVATION = Duration.ofSeconds(60);
+
+  private static final int MTU_BYTES = 1_400;
 
   private NodeNetwork network;
   private ClusterRun run;
@@ -112,6 +118,42 @@ class CutLinkTest {
     network.heal();
     run.settle();
     run.assertReplicasEqual();
+  }
+
+  /**
+   * Only the connection to the leader has large packets, so each new leader seems to be cut off.
+   */
+  @Test
+  void i14_a_node_that_fails_with_each_leader_does_not_keep_the_groups_moving() throws Exception {
+    drain("n2", "n3");
+    undrain("n2", "n3");
+    NodeProcess sick = run.cluster.node("n2");
+    PeerFirewall firewall = new PeerFirewall(network);
+    noteFault();
+    firewall.dropLargeRequests("n2", MTU_BYTES, sick.raft().getPort());
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "n2 reports that its writes fail",
+        () -> run.cluster.httpStatus(sick, "/readyz") == 503);
+
+    long firstTerm = terms("n1").getFirst();
+    long startNanos = System.nanoTime();
+    Await.until(
+        OBSERVATION.plus(ClusterRun.TIMEOUT),
+        "the end of the observation",
+        () ->
+            System.nanoTime() - startNanos > OBSERVATION.toNanos()
+                || terms("n1").getFirst() > firstTerm + 2);
+
+    assertThat(terms("n1").getFirst())
+        .as("term of the control group")
+        .isLessThanOrEqualTo(firstTerm + 2);
+    assertThat(run.cluster.httpStatus(sick, "/readyz")).isEqualTo(503);
+    noteFault();
+    firewall.heal();
+    run.cluster.awaitReady(sick, ClusterRun.TIMEOUT);
+    assertMailFlows("after large packets were dropped", System.nanoTime());
+    run.settle();
   }
 
   private void restartIsNoCutLink() throws Exception {

@@ -79,6 +79,20 @@ public final class PeerFirewall {
   }
 
   /**
+   * Drops the longer packets of a node on the connections that this node has opened.
+   *
+   * @param raftPort port at which the node accepts the other connections
+   */
+  public void dropLargeRequests(String node, int mtuBytes, int raftPort) throws IOException {
+    String rule =
+        "ip saddr %s tcp sport != %d meta length > %d drop"
+            .formatted(network.address(node), raftPort, mtuBytes);
+    for (String peer : peers(node)) {
+      add(peer, chain(rule));
+    }
+  }
+
+  /**
    * Forgets each connection that has no packet for this time, and drops its later packets.
    *
    * <p>The state is a set of nftables. The timeout of conntrack would also apply to clients, and
