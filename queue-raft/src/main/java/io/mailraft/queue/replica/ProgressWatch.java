@@ -46,6 +46,12 @@ public final class ProgressWatch {
 
   private static final Duration LIMIT_MIN = Duration.ofSeconds(5);
 
+  /**
+   * Time by which the readiness ends before the fault of missing commits begins. An age starts only
+   * with the next record, so readiness would otherwise exceed the 15 s of I14.
+   */
+  private static final Duration READINESS_MARGIN = Duration.ofSeconds(3);
+
   /** Time for which a stalled leader is avoided. Its fault may not show while it is a follower. */
   private static final Duration AVOIDED = Duration.ofHours(1);
 
@@ -71,6 +77,7 @@ public final class ProgressWatch {
   private record Verdict(
       String group,
       Duration age,
+      Optional<String> unwritable,
       Optional<String> noCommits,
       Optional<String> behind,
       Optional<String> lagging) {}
@@ -79,6 +86,7 @@ public final class ProgressWatch {
   private final Duration limit;
   private final Duration faultAge;
   private final Duration commitFaultAge;
+  private final Duration notReadyAge;
   private final Map<Integer, ClaimIntake> intakes = new ConcurrentHashMap<>();
   private final Map<String, Long> leaderIndexes = new ConcurrentHashMap<>();
   private final List<Consumer<String>> groupListeners = new CopyOnWriteArrayList<>();
@@ -99,6 +107,7 @@ public final class ProgressWatch {
     this.limit = Comparators.max(LIMIT_MIN, electionTimeout.multipliedBy(3));
     this.faultAge = limit.multipliedBy(2);
     this.commitFaultAge = limit.multipliedBy(3);
+    this.notReadyAge = commitFaultAge.minus(READINESS_MARGIN);
   }
 
   /** Pauses the claims of a shard until its replica is close to the leader. */
@@ -211,9 +220,9 @@ public final class ProgressWatch {
           .or(() -> Optional.of("this node has not compared its replicas with their leaders yet"));
     }
     boolean storesNoMail =
-        last.getFirst().noCommits().isPresent()
-            || last.stream().skip(1).allMatch(each -> each.noCommits().isPresent());
-    return missingCommits().filter(_ -> storesNoMail);
+        last.getFirst().unwritable().isPresent()
+            || last.stream().skip(1).allMatch(each -> each.unwritable().isPresent());
+    return describe(Verdict::unwritable).filter(_ -> storesNoMail);
   }
 
   /** Returns which replica lacks confirmed changes, also during the start. */
@@ -264,19 +273,7 @@ public final class ProgressWatch {
       reviewClaims(step);
       reviewScheduler(step);
       isBehind = isLed() && !lag.isClose() && (isBehind || lag.age().compareTo(faultAge) >= 0);
-      Optional<String> noCommits =
-          text(
-                  hasCommitFault(),
-                  "writes of this node to %s have failed or been late for %d s",
-                  group.name(),
-                  commitAge)
-              .or(
-                  () ->
-                      text(
-                          planning.lasts(commitFaultAge),
-                          "this node has handed out no waiting mail of %s for %d s",
-                          group.name(),
-                          planning.age));
+      Optional<String> noCommits = noCommitsFor(commitFaultAge);
       Optional<String> lagging =
           text(
               lag.isKnown() && !lag.isClose(),
@@ -301,7 +298,23 @@ public final class ProgressWatch {
             noCommits.or(() -> behind).orElseThrow(),
             replicas.host().describe(group.name()));
       }
-      return new Verdict(group.name(), highestAge(), noCommits, behind, lagging);
+      return new Verdict(
+          group.name(), highestAge(), noCommitsFor(notReadyAge), noCommits, behind, lagging);
+    }
+
+    private Optional<String> noCommitsFor(Duration time) {
+      return text(
+              commitAge.compareTo(time) >= 0,
+              "writes of this node to %s have failed or been late for %d s",
+              group.name(),
+              commitAge)
+          .or(
+              () ->
+                  text(
+                      planning.lasts(time),
+                      "this node has handed out no waiting mail of %s for %d s",
+                      group.name(),
+                      planning.age));
     }
 
     private Duration highestAge() {
