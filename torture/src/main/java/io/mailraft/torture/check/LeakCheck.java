@@ -2,13 +2,17 @@ package io.mailraft.torture.check;
 
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Check of the number of open files and threads, and of the memory use, of every node after each
@@ -17,6 +21,7 @@ import java.util.stream.Stream;
  */
 public final class LeakCheck {
   private static final int FILES_MAX = 600;
+  private static final Set<String> DATA_FILES = Set.of("sst", "blob");
   private static final int THREADS_MAX = 100;
 
   /** Each group has threads of its own, and some for each other node. */
@@ -35,6 +40,7 @@ public final class LeakCheck {
   }
 
   private final Map<String, Usage> peakByNode = new HashMap<>();
+  private final Map<String, String> filesAboveLimit = new HashMap<>();
   private final Usage limits;
 
   /**
@@ -59,14 +65,46 @@ public final class LeakCheck {
 
   private void readUsage(NodeProcess node) throws IOException {
     Path process = Path.of("/proc", String.valueOf(node.pid()));
-    int files;
-    try (Stream<Path> open = Files.list(process.resolve("fd"))) {
-      files = Math.toIntExact(open.count());
+    Map<String, Integer> kinds = openFiles(process.resolve("fd"));
+    int files = kinds.values().stream().mapToInt(Integer::intValue).sum();
+    if (files > FILES_MAX) {
+      filesAboveLimit.put(node.id(), "; files by kind: " + kinds);
     }
     List<String> status = Files.readAllLines(process.resolve("status"));
     Usage usage =
         new Usage(files, Math.toIntExact(number(status, "Threads:")), number(status, "VmRSS:"));
     peakByNode.merge(node.id(), usage, Usage::max);
+  }
+
+  /**
+   * Counts file descriptors by kind, like {@code socket} or {@code jar}. Omits one descriptor for
+   * each existing data file of RocksDB, because each group keeps up to 512 of them open by design.
+   */
+  static Map<String, Integer> openFiles(Path descriptors) throws IOException {
+    Map<String, Integer> kinds = new TreeMap<>();
+    Set<String> dataFiles = new HashSet<>();
+    try (DirectoryStream<Path> links = Files.newDirectoryStream(descriptors)) {
+      for (Path link : links) {
+        try {
+          String target = Files.readSymbolicLink(link).toString();
+          String kind = kind(target);
+          if (!DATA_FILES.contains(kind) || !dataFiles.add(target)) {
+            kinds.merge(kind, 1, Integer::sum);
+          }
+        } catch (NoSuchFileException e) {
+          // The node has closed this file in the meantime.
+        }
+      }
+    }
+    return kinds;
+  }
+
+  private static String kind(String target) {
+    if (!target.startsWith("/")) {
+      return target.substring(0, target.indexOf(':'));
+    }
+    int dot = target.lastIndexOf('.');
+    return dot > target.lastIndexOf('/') ? target.substring(dot + 1) : "other";
   }
 
   private static long number(List<String> status, String name) throws IOException {
@@ -87,7 +125,12 @@ public final class LeakCheck {
             findings.add(
                 new CheckFailure(
                     Check.LEAKS,
-                    node + " used " + describe(usage) + "; the limits are " + describe(limits)));
+                    node
+                        + " used "
+                        + describe(usage)
+                        + "; the limits are "
+                        + describe(limits)
+                        + filesAboveLimit.getOrDefault(node, "")));
           }
         });
     return findings;
