@@ -354,6 +354,10 @@ public final class Node implements AutoCloseable {
     admin.start();
     receiverMetrics.start(background, queue);
     feedback.start();
+    // Scripts request /readyz directly after the ready line. A copy of the queue takes too long.
+    if (!queue.health().awaitCaughtUp()) {
+      LOG.info("node accepts mail, but /readyz fails until its replicas have caught up");
+    }
     return describe(httpServers);
   }
 

@@ -20,7 +20,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If a replica is behind or unreadable for the time of the limit, the node takes no claims. At
  * twice the limit, it has a fault. Without commits, the node first connects again, and both steps
- * come one limit later. Thread-safe; no method blocks.
+ * come one limit later. Thread-safe; only {@link #awaitCaughtUp} blocks.
  */
 public final class ProgressWatch {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressWatch.class);
@@ -94,8 +96,8 @@ public final class ProgressWatch {
   private volatile boolean failsWithAnyLeader;
   private volatile List<Verdict> verdicts = List.of();
 
-  /** Whether each replica has been close to its leader, or has had none, since the start. */
-  private volatile boolean hasCaughtUp;
+  /** Opens when each replica is close to its leader, or has none, for the first time. */
+  private final CountDownLatch caughtUp = new CountDownLatch(1);
 
   // Used only by the thread that calls review and probeNextGroup.
   private final List<WatchedGroup> groups = new ArrayList<>();
@@ -164,9 +166,18 @@ public final class ProgressWatch {
     verdicts = found;
     failsWithAnyLeader =
         groups.stream().anyMatch(group -> group.hasCommitFault() && group.failedLeaders.size() > 1);
-    if (!hasCaughtUp) {
-      hasCaughtUp = groups.stream().allMatch(WatchedGroup::hasStarted);
+    if (!hasCaughtUp() && groups.stream().allMatch(WatchedGroup::hasStarted)) {
+      caughtUp.countDown();
     }
+  }
+
+  private boolean hasCaughtUp() {
+    return caughtUp.getCount() == 0;
+  }
+
+  /** See {@link ReplicaHealth#awaitCaughtUp}. */
+  boolean awaitCaughtUp() throws InterruptedException {
+    return caughtUp.await(LIMIT_MIN.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Called once per {@link #PROBE_INTERVAL}, after the first review. */
@@ -215,7 +226,7 @@ public final class ProgressWatch {
    */
   public Optional<String> notReadyReason() {
     List<Verdict> last = verdicts;
-    if (!hasCaughtUp) {
+    if (!hasCaughtUp()) {
       return describe(Verdict::lagging)
           .or(() -> Optional.of("this node has not compared its replicas with their leaders yet"));
     }
@@ -227,7 +238,7 @@ public final class ProgressWatch {
 
   /** Returns which replica lacks confirmed changes, also during the start. */
   Optional<String> outdatedReason() {
-    return describe(hasCaughtUp ? Verdict::behind : Verdict::lagging);
+    return describe(hasCaughtUp() ? Verdict::behind : Verdict::lagging);
   }
 
   private Optional<String> describe(Function<Verdict, Optional<String>> kind) {

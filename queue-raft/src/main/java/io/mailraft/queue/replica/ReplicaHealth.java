@@ -76,6 +76,14 @@ public final class ReplicaHealth {
     replicas.progress().onGroup(listener);
   }
 
+  /**
+   * Waits for at most 5 s until the replicas have caught up after the start; returns whether they
+   * have.
+   */
+  public boolean awaitCaughtUp() throws InterruptedException {
+    return replicas.progress().awaitCaughtUp();
+  }
+
   /** Returns the faults of this node. */
   public NodeFaults faults() {
     return replicas.faults();
