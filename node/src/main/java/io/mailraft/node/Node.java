@@ -354,7 +354,8 @@ public final class Node implements AutoCloseable {
     admin.start();
     receiverMetrics.start(background, queue);
     feedback.start();
-    // Scripts request /readyz directly after the ready line. A copy of the queue takes too long.
+    // Scripts request /readyz directly after the ready line. The wait has a limit, because a
+    // node that copies the whole queue can need much longer.
     if (!queue.health().awaitCaughtUp()) {
       LOG.info("node accepts mail, but /readyz fails until its replicas have caught up");
     }

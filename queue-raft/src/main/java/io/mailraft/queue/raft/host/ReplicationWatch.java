@@ -123,7 +123,8 @@ final class ReplicationWatch {
     if (reconnectsByNode
         .computeIfAbsent(node, _ -> new Backoff(RECONNECT_REVIEWS))
         .tryUse(stalledReviews)) {
-      if (stalledReviews < LIMIT_REVIEWS_MAX) { // A node can be down for days.
+      // Only the first attempts are logged, because a node can be down for days.
+      if (stalledReviews < LIMIT_REVIEWS_MAX) {
         LOG.info("follower stores no entries, connecting again node={}", node);
       }
       connections.reconnect(node);
