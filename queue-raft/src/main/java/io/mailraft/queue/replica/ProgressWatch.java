@@ -57,6 +57,11 @@ public final class ProgressWatch {
   /** Time for which a stalled leader is avoided. Its fault may not show while it is a follower. */
   private static final Duration AVOIDED = Duration.ofHours(1);
 
+  /**
+   * Time without a leader that ends the fault of a replica. A bad link hides the leader briefly.
+   */
+  private static final Duration LEADERLESS_MAX = Duration.ofSeconds(30);
+
   /** A longer time between two reviews is a pause of this process, and does not count. */
   private static final Duration STEP_MAX = Duration.ofSeconds(1);
 
@@ -269,6 +274,7 @@ public final class ProgressWatch {
     private Duration ledTime = Duration.ZERO;
 
     private Duration leaderSilence = limit;
+    private Duration leaderless = Duration.ZERO;
     private boolean isBehind;
     private boolean hasFault;
 
@@ -283,7 +289,11 @@ public final class ProgressWatch {
       reviewLag(step);
       reviewClaims(step);
       reviewScheduler(step);
-      isBehind = isLed() && !lag.isClose() && (isBehind || lag.age().compareTo(faultAge) >= 0);
+      isBehind =
+          !lag.isClose()
+              && (isBehind
+                  ? leaderless.compareTo(LEADERLESS_MAX) < 0
+                  : isLed() && lag.age().compareTo(faultAge) >= 0);
       Optional<String> noCommits = noCommitsFor(commitFaultAge);
       Optional<String> lagging =
           text(
@@ -395,6 +405,7 @@ public final class ProgressWatch {
     private void reviewLag(Duration step) {
       Long index = leaderIndexes.remove(group.name());
       leaderSilence = index != null || group.leading() ? Duration.ZERO : leaderSilence.plus(step);
+      leaderless = isLed() ? Duration.ZERO : leaderless.plus(step);
       ledTime = isLed() ? ledTime.plus(step) : ledTime;
       if (group.isRemote() || group.leading()) {
         lag.onLeaderIndex(0, ledTime);

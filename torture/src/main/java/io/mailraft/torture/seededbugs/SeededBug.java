@@ -132,6 +132,7 @@ public enum SeededBug {
   KEEP_LEADERSHIP(
       "io.mailraft.queue.raft.host.LeadershipTransfer",
       Edit.atStart("isReady", code -> code.iconst_0().ireturn()),
+      Edit.atStart("giveUp", CodeBuilder::return_),
       Edit.atStart("requestElection", code -> code.iconst_1().ireturn())),
   /** A node that cannot reach a receiver defers the mail instead of handing it over. */
   NO_HANDOVER(

@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.host;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.mailraft.queue.raft.group.GroupReplica;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.ServerImplUtils;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +32,12 @@ final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
   private static final long RESPONSE_MILLIS_MAX = 1_000;
+
+  /** A request for an election can wait behind entries that never arrive. */
+  private static final Duration STEP_DOWN_DELAY = Duration.ofMillis(500);
+
+  /** Election timeouts in which the other nodes can elect a leader, also after a split vote. */
+  static final int CANDIDACY_DELAY_TIMEOUTS = 10;
 
   private final RaftServer from;
   private final long deadlineNanos;
@@ -122,12 +130,16 @@ final class LeadershipTransfer {
 
   /**
    * Makes a follower start an election at once. Raft allows an election at any time; a follower
-   * that lacks entries loses it, and the others then elect a leader. Uses neither the disk nor the
-   * locks of Ratis.
+   * that lacks entries loses it, and the others then elect a leader. This node would win with its
+   * longer log, so it delays its own candidacy. Uses neither the disk nor the locks of Ratis.
    *
    * @return whether the follower has started an election
    */
   static boolean requestElection(GroupReplica replica, RaftServer.Division division, String node) {
+    ServerImplUtils.delayCandidacy(
+        division,
+        Duration.ofMillis(division.properties().minRpcTimeoutMs())
+            .multipliedBy(CANDIDACY_DELAY_TIMEOUTS));
     // The follower accepts the request if it has any entry of this term, and knows no later term.
     StartLeaderElectionRequestProto request =
         StartLeaderElectionRequestProto.newBuilder()
@@ -159,14 +171,25 @@ final class LeadershipTransfer {
 
   /**
    * Gives up a group that commits nothing, so that no follower can catch up for a transfer. If no
-   * follower starts an election on request, this node steps down.
+   * follower starts an election at once on request, this node steps down.
    */
   static void giveUp(GroupReplica replica, RaftServer.Division division, List<String> successors) {
     long term = replica.term();
-    for (String node : successors) {
-      if (requestElection(replica, division, node) || replica.term() != term) {
-        return;
-      }
+    // The requests have their own thread, because either of the two ways can hang.
+    Thread.ofPlatform()
+        .daemon()
+        .name("leadership")
+        .start(
+            () -> {
+              for (String node : successors) {
+                if (requestElection(replica, division, node) || replica.term() != term) {
+                  return;
+                }
+              }
+            });
+    Uninterruptibles.sleepUninterruptibly(STEP_DOWN_DELAY);
+    if (replica.term() != term) {
+      return;
     }
     try {
       var _ =

@@ -65,6 +65,9 @@ public final class RaftPortConnections implements AutoCloseable {
   /** Half of the interval at which nodes send pings. */
   private static final int PING_SECONDS_MIN = 5;
 
+  /** Silence after which the server checks a connection. The close of a peer can get lost. */
+  private static final int SILENCE_SECONDS_MAX = 30;
+
   private final int callsMax;
   private final EventLoopGroup acceptor;
   private final EventLoopGroup workers;
@@ -110,6 +113,7 @@ public final class RaftPortConnections implements AutoCloseable {
         // Otherwise gRPC closes the connections of nodes because of their keep-alive pings.
         .permitKeepAliveTime(PING_SECONDS_MIN, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true)
+        .keepAliveTime(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
         .maxConcurrentCallsPerConnection(callsMax)
         .bossEventLoopGroup(acceptor)
         .workerEventLoopGroup(workers)

@@ -11,12 +11,50 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @InTier(Tier.CLUSTER)
 class ReplicationWatchTest {
   private static final int ENTRY_BYTES = 500_000;
+
+  @Test
+  void i14_a_stalled_leader_is_a_candidate_only_if_the_others_elect_nobody(@TempDir Path directory)
+      throws Exception {
+    Duration timeout = Duration.ofSeconds(1);
+    try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, timeout)) {
+      cluster.found();
+      String stalled = cluster.node(1);
+      cluster.makeLeader(stalled);
+      CompletableFuture<Long> request = new CompletableFuture<>();
+      CompletableFuture<Long> candidacy = new CompletableFuture<>();
+      cluster.filter(
+          message ->
+              switch (message.kind()) {
+                case ELECTION_REQUEST -> {
+                  request.complete(System.nanoTime());
+                  yield false;
+                }
+                case PRE_VOTE -> {
+                  if (request.isDone() && message.from().equals(stalled)) {
+                    candidacy.complete(System.nanoTime());
+                  }
+                  yield message.from().equals(stalled);
+                }
+                case ENTRY -> candidacy.isDone();
+                default -> true;
+              });
+
+      var _ = cluster.propose(stalled);
+
+      TestCluster.await("request for an election", request::isDone);
+      TestCluster.await("candidacy", candidacy::isDone);
+      assertThat(Duration.ofNanos(candidacy.get() - request.get()))
+          .isGreaterThan(timeout.multipliedBy(LeadershipTransfer.CANDIDACY_DELAY_TIMEOUTS - 2));
+      cluster.verify();
+    }
+  }
 
   @Test
   void i14_silent_connections_for_entries_are_replaced_without_an_election(@TempDir Path directory)
