@@ -352,7 +352,7 @@ class Nodes:
 
     def __init__(self, count, directory, sink_port, java_options='', shards=1, settings='', zones='', connections=50, build=ROOT, dkim_key=None, tls=False,
                  smtp='', replicas=None):
-        """settings: additional sections of every mailraft.yaml; zones: additional zones, as YAML; connections: connection limit
+        """sink_port: next hop, or None for MX records; settings: additional sections of every mailraft.yaml; zones: additional zones, as YAML; connections: connection limit
         of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs;
         smtp: additional settings of the SMTP listener; replicas: nodes that store each shard, if not the default."""
         self.directory = Path(directory)
@@ -375,13 +375,13 @@ class Nodes:
                 home = self.directory / f'n{n + 1}'
                 home.mkdir()
                 (home / 'mailraft.yaml').write_text(f'''\
-node: {{ id: n{n + 1}, dataDir: "{home / 'data'}", addresses: [127.0.0.1], secretsKeyFile: "{secrets_key}" }}
+node: {{ id: n{n + 1}, dataDir: "{home / 'data'}", {'addresses: [127.0.0.1], ' if sink_port else ''}secretsKeyFile: "{secrets_key}" }}
 cluster: {{ name: bench, shards: {shards}, peers: {{ {peers} }}, {f'replicas: {replicas}, ' if replicas else ''}{self.tls} }}
 smtp: {{ listen: "127.0.0.1:{self.ports[n]}", hostname: n{n + 1}.example, {smtp} }}
 http: {{ listen: "127.0.0.1:{self.http[n]}" }}
 admin: {{ listen: "127.0.0.1:{self.admin[n]}" }}
 zones:
-  default: {{ connections: {connections}, host: 127.0.0.1, port: {sink_port} }}
+  default: {{ {f'connections: {connections}, ' if connections else ''}{f'host: 127.0.0.1, port: {sink_port}' if sink_port else ''} }}
   {zones}
 {settings}''')
                 self.processes.append(None)

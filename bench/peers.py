@@ -25,7 +25,8 @@ def npm_install(directory, *packages, path=None):
 
 
 class Postfix:
-    """Postfix with its own configuration directory. It sends all mail to the sink."""
+    """Postfix with its own configuration directory. It sends all mail to the sink. Without a sink, it uses MX records and its
+    default limits."""
 
     def __init__(self, directory, sink_port, more='', dkim_key=None, transports=(), certificate=None):
         """more: additional lines of main.cf; dkim_key: private key with which opendkim signs all mail; transports: names
@@ -78,6 +79,17 @@ Syslog no
         shutil.chown(data, 'postfix')
         for parent in (self.directory, self.etc, queue):
             parent.chmod(0o755)
+        to_sink = f'''\
+inet_protocols=ipv4
+relayhost=[127.0.0.1]:{sink_port}
+smtp_connection_cache_on_demand=yes
+default_destination_concurrency_limit=50
+initial_destination_concurrency=20
+default_process_limit=200
+default_destination_concurrency_failed_cohort_limit=10
+in_flow_delay=0s
+max_use=1000
+'''
         settings = f'''\
 compatibility_level=3.6
 config_directory={self.etc}
@@ -89,22 +101,13 @@ mydestination=
 alias_maps=
 local_recipient_maps=
 inet_interfaces=127.0.0.1
-inet_protocols=ipv4
 mynetworks=127.0.0.0/8
-relayhost=[127.0.0.1]:{sink_port}
 smtpd_relay_restrictions=permit_mynetworks,reject
 smtpd_client_connection_count_limit=0
-smtp_connection_cache_on_demand=yes
-default_destination_concurrency_limit=50
-initial_destination_concurrency=20
-default_process_limit=200
-default_destination_concurrency_failed_cohort_limit=10
-in_flow_delay=0s
-max_use=1000
 message_size_limit=104857600
 mailbox_size_limit=0
 queue_minfree=0
-{more}'''
+{to_sink if sink_port else ''}{more}'''
         (self.etc / 'main.cf').write_text(settings)
         for candidate in ('/usr/share/postfix/master.cf.dist', '/etc/postfix/master.cf'):
             if os.path.exists(candidate):
