@@ -38,12 +38,15 @@ import org.xbill.DNS.Type;
  * Client of one proxy: opens connections through it, and knows whether it works. Thread-safe.
  *
  * <p>Only a check decides that the proxy has failed or works again. A check connects to no host, so
- * no receiver can make a proxy count as failed. Checks run if a connection fails or is silent, and
- * every two seconds while the proxy has failed.
+ * no receiver can make a proxy count as failed. Checks run if a connection fails or is silent,
+ * every 30 seconds, and every two seconds while the proxy has failed.
  */
 public final class ProxyClient {
   private static final Logger LOG = LoggerFactory.getLogger(ProxyClient.class);
   private static final Duration RECHECK = Duration.ofSeconds(2);
+
+  /** Without these checks, a node that gets no mail for a proxy would not notice its failure. */
+  private static final Duration PERIOD = Duration.ofSeconds(30);
 
   /** Time after a check in which silent connections cause no further one. */
   private static final Duration CHECK_VALID = Duration.ofSeconds(3);
@@ -84,6 +87,24 @@ public final class ProxyClient {
   /** Ends the periodic checks, because no source uses the proxy any more. */
   void retire() {
     retired = true;
+  }
+
+  /** Checks the proxy periodically, until {@link #retire} is called. */
+  void watch() {
+    if (!retired && !context.loops().isShuttingDown()) {
+      var _ =
+          context
+              .loops()
+              .schedule(
+                  () -> {
+                    watch();
+                    if (failure.isEmpty()) {
+                      recheck();
+                    }
+                  },
+                  PERIOD.toMillis(),
+                  TimeUnit.MILLISECONDS);
+    }
   }
 
   /**

@@ -35,10 +35,16 @@ public final class ProxyClients {
         .forEach(
             proxy -> {
               ProxyClient known = removed.remove(proxy);
-              next.put(proxy, known == null ? new ProxyClient(proxy, context) : known);
+              next.put(proxy, known == null ? start(proxy) : known);
             });
     removed.values().forEach(ProxyClient::retire);
     clients = Map.copyOf(next);
+  }
+
+  private ProxyClient start(SourceProxy proxy) {
+    ProxyClient client = new ProxyClient(proxy, context);
+    client.watch();
+    return client;
   }
 
   /** Returns the failures of proxies as one text; empty if there is none. */

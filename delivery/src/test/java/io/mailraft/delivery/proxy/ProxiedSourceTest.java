@@ -120,6 +120,18 @@ class ProxiedSourceTest {
         () -> rig.engine.proxyFault().isEmpty() && rig.recordedDemand.wants("default") > 0);
   }
 
+  @Test
+  @InTier(Tier.SICK_NODES)
+  void i14_a_failed_proxy_is_reported_without_any_mail() throws Exception {
+    try (Socket closed = new Socket()) {
+      closed.bind(SmtpSink.loopback(0));
+      String server = "127.0.0.1:" + closed.getLocalPort();
+      try (Rig rig = Rig.to(25).pool(source(PROXIED, Protocol.SOCKS5, server)).start()) {
+        Await.until(Rig.TIMEOUT, "fault of the proxy", () -> rig.engine.proxyFault().isPresent());
+      }
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "SOCKS5,127.0.0.31,127.0.0.21",
